@@ -69,7 +69,7 @@
 //   - [github.com/gausskit/gausskit/sdr/hasite] implements a site for a cluster managed
 //     by package ha.
 //   - [github.com/gausskit/gausskit/sdr/omsite] implements a site for an openGauss cluster
-//     operated with its own tools.
+//     operated with its own tools. [github.com/gausskit/gausskit/sdr/omsite/omsitetest] simulates two of them.
 //
 // openGauss's files, settings and logins:
 //
@@ -91,7 +91,8 @@
 //   - [github.com/gausskit/gausskit/dss] covers DSS, the shared storage: its
 //     configuration, its command, and the files on a running server, which
 //     [github.com/gausskit/gausskit/dss/dssapi] accesses through the C library.
-//     [github.com/gausskit/gausskit/dss/volume] reads volumes without a server.
+//     [github.com/gausskit/gausskit/dss/volume] reads volumes without a server, and
+//     [github.com/gausskit/gausskit/dss/dsstest] is a server in memory for tests.
 //   - [github.com/gausskit/gausskit/dms] covers DMS, the shared memory: parameters, reforms
 //     and error numbers. [github.com/gausskit/gausskit/dms/dmsapi] queries its library.
 //   - [github.com/gausskit/gausskit/plan] describes work on several machines as steps

@@ -14,23 +14,11 @@ import (
 
 	"github.com/gausskit/gausskit/internal/host/wait"
 	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // Copying a database can take days. A build therefore runs detached on its node and survives the
 // process that started it. The next run of the task waits for that build.
-
-const (
-	// $1 is the job's file, and the remaining arguments are the command. The exit status is
-	// recorded atomically.
-	startJob = `job=$1; shift; mkdir -p -- "$(dirname -- "$job")"; rm -f -- "$job.exit"
-setsid sh -c 'job=$1; shift; s=0; "$@" >"$job.log" 2>&1 </dev/null || s=$?; echo $s >"$job.new"; mv -f -- "$job.new" "$job.exit"' sh "$job" "$@" >/dev/null 2>&1 </dev/null &
-echo $! >"$job.pid"`
-	// Prints the exit status, "running", or nothing if the job has disappeared. It looks for the process
-	// first, because the job can finish between the two tests.
-	askJob = `state=; if [ -e "$1.pid" ] && kill -0 "$(cat -- "$1.pid")" 2>/dev/null; then state=running; fi
-if [ -e "$1.exit" ]; then cat -- "$1.exit"; else echo $state; fi`
-	endJob = `tail -n 1 -- "$1.log" 2>/dev/null || true; rm -f -- "$1.exit" "$1.pid"`
-)
 
 // errJobKilled means that a job ended without recording its exit status.
 var errJobKilled = errors.New("the build process was killed")
@@ -42,17 +30,17 @@ func (s *Site) build(ctx context.Context, n *Node, report func(plan.Advance), ar
 		r, err := s.shell(ctx, n, nil, script, append([]string{job}, args...)...)
 		return strings.TrimSpace(string(r.Stdout)), err
 	}
-	state, err := ask(askJob)
+	state, err := ask(scripts.AskJob)
 	if err != nil {
 		return err
 	}
 	if state != "running" {
-		if _, err := ask(startJob, args...); err != nil {
+		if _, err := ask(scripts.StartJob, args...); err != nil {
 			return err
 		}
 	}
 	for {
-		if state, err = ask(askJob); err == nil && state != "running" {
+		if state, err = ask(scripts.AskJob); err == nil && state != "running" {
 			break
 		}
 		if err == nil {
@@ -62,7 +50,7 @@ func (s *Site) build(ctx context.Context, n *Node, report func(plan.Advance), ar
 			return context.Cause(ctx) // the build continues
 		}
 	}
-	last, err := ask(endJob)
+	last, err := ask(scripts.EndJob)
 	switch {
 	case err != nil:
 		return err

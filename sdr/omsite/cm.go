@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // cm runs cm_ctl and returns its output. The exit status of cm_ctl is unreliable.
@@ -26,9 +27,6 @@ func (s *Site) runCM(ctx context.Context, args ...string) (plan.Result, error) {
 	return r, err
 }
 
-// onOwnNode runs cm_ctl for the node on which the script runs.
-const onOwnNode = `id=$(cm_ctl view -N | sed -n 's/^node://p'); exec cm_ctl "$@" -n "${id:?cm_ctl view shows no node}"`
-
 // controlCM stops or starts CM, and returns the result of a cm_ctl that failed, if any did. For a whole
 // cluster, cm_ctl waits a minute for an unreachable machine. A failover therefore addresses each
 // remaining node by itself, as gs_sdr does.
@@ -38,7 +36,7 @@ func (s *Site) controlCM(ctx context.Context, args ...string) (result plan.Resul
 	}
 	var mu sync.Mutex
 	err = s.onEach(ctx, func(ctx context.Context, n *Node) error {
-		r, err := s.runWithin(ctx, s.timeout(), n, append([]string{"sh", "-euc", onOwnNode, "sh"}, args...)...)
+		r, err := s.runWithin(ctx, s.timeout(), n, append([]string{"sh", "-euc", scripts.OnOwnNode, "sh"}, args...)...)
 		mu.Lock()
 		defer mu.Unlock()
 		if err == nil && result.Exit == 0 {
@@ -111,15 +109,12 @@ func (s *Site) stopCM(ctx context.Context, how string, up bool) error {
 	return nil
 }
 
-// findCM queries CM, if it is installed. cm_ctl fails if CM is stopped, as it is on a former primary site.
-const findCM = `command -v cm_ctl >/dev/null || exit 9; cm_ctl query || true`
-
 // cmIsConfigured is a precondition for stopping and starting servers. It detects a cluster that is
 // managed by CM although Config.HasCM is false. CM would restart the servers that gs_ctl stops.
 func (s *Site) cmIsConfigured() plan.Check {
 	return s.condition("the configuration correctly states whether CM manages "+s.c.Name, func(ctx context.Context) (string, error) {
-		r, err := s.shell(ctx, s.nodes()[0], nil, findCM)
-		found := r.Exit != notThere && strings.Contains(string(r.Stdout), "cluster_state")
+		r, err := s.shell(ctx, s.nodes()[0], nil, scripts.FindCM)
+		found := r.Exit != scripts.NotThere && strings.Contains(string(r.Stdout), "cluster_state")
 		if err == nil && found && !s.c.HasCM {
 			return "the cluster is managed by CM: set HasCM", nil
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/sitesim"
 )
 
 // onManaged runs a test on each kind of CM-managed cluster pair. Each pair has disaster recovery
@@ -21,7 +22,7 @@ func onManaged(t *testing.T, test func(*testing.T, *fake)) {
 	for name, build := range map[string]func(*testing.T) *fake{
 		"streaming": func(t *testing.T) *fake {
 			w := newFake(t)
-			w.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
+			w.AddCM()
 			return w
 		},
 		"shared storage": func(t *testing.T) *fake { return newDual(t, gssdr.Dorado, true) },
@@ -77,9 +78,9 @@ func TestFailingCMQuery(t *testing.T) {
 func TestCMWithoutAMajority(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, w *fake) {
-		w.cm["north"].headless = true
+		w.CM["north"].Headless = true
 		w.run(failover)
-		if w.cm["north"].runs {
+		if w.CM["north"].Runs {
 			t.Error("CM still runs on the old primary site")
 		}
 	})
@@ -95,13 +96,13 @@ func TestFailoverOfCMWithADeadMachine(t *testing.T) {
 			headless   bool
 		}{{"n1", "n2", false}, {"n1", "n2", true}, {"n2", "n1", false}, {"n2", "n1", true}} {
 			w := begin.copy(t)
-			dead := w.hosts[x.dead]
-			w.gone, dead.runs, dead.role, dead.dss.serves, w.cm["north"].headless = x.dead, false, "", false, x.headless
+			dead := w.Hosts[x.dead]
+			w.gone, dead.Runs, dead.Role, dead.DSS.Serves, w.CM["north"].Headless = x.dead, false, "", false, x.headless
 			w.run(failover)
-			if cm := w.cm["north"]; cm.runs || cm.agent != "2" || cm.server != "2" || w.hosts[x.left].runs {
-				t.Errorf("%+v: not fenced: CM is %+v, and the server runs: %t", x, *cm, w.hosts[x.left].runs)
+			if cm := w.CM["north"]; cm.Runs || cm.Agent != "2" || cm.Server != "2" || w.Hosts[x.left].Runs {
+				t.Errorf("%+v: not fenced: CM is %+v, and the server runs: %t", x, *cm, w.Hosts[x.left].Runs)
 			}
-			if role := w.hosts["s1"].role; role != rolePrimary {
+			if role := w.Hosts["s1"].Role; role != rolePrimary {
 				t.Errorf("%+v: s1 is %s", x, role)
 			}
 		}
@@ -144,7 +145,7 @@ func TestKilledBetweenTwoFiles(t *testing.T) {
 					if err := w.runner(do).Run(ctx); !errors.Is(err, errKilled) {
 						t.Fatalf("command %d: %v", at, err)
 					}
-					w.dead, w.stop, w.now = false, nil, w.now+staleAfter+1
+					w.dead, w.stop, w.Now = false, nil, w.Now+staleAfter+1
 					if w.run(do); w.ends() != whole.ends() {
 						t.Errorf("killed after command %d:\n%s", at, differ(w.ends(), whole.ends()))
 					}
@@ -161,13 +162,13 @@ func TestCMThatCannotBeStopped(t *testing.T) {
 	for _, headless := range []bool{false, true} {
 		t.Run(fmt.Sprint("headless=", headless), func(t *testing.T) {
 			onManaged(t, func(t *testing.T, w *fake) {
-				w.cm["north"].headless = headless
+				w.CM["north"].Headless = headless
 				w.fail = func(args []string) bool { return args[0] == "cm_ctl" && args[1] == "stop" }
 				err := w.runner(switchover).Run(t.Context())
 				if err == nil || !strings.Contains(err.Error(), "north: cm_ctl stop did not stop CM: no space left on device") {
 					t.Errorf("got %v", err)
 				}
-				if w.hosts["s1"].role == rolePrimary {
+				if w.Hosts["s1"].Role == rolePrimary {
 					t.Error("the other site has taken over")
 				}
 			})
@@ -181,8 +182,8 @@ func TestReturnOfAStoppedCM(t *testing.T) {
 	onManaged(t, func(t *testing.T, w *fake) {
 		w.run(failover)
 		w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Return(s, n) })
-		if cm := w.cm["north"]; !cm.runs || w.hosts["n1"].role == rolePrimary {
-			t.Errorf("CM is %+v and n1 is %s, want a running standby site", *cm, w.hosts["n1"].role)
+		if cm := w.CM["north"]; !cm.Runs || w.Hosts["n1"].Role == rolePrimary {
+			t.Errorf("CM is %+v and n1 is %s, want a running standby site", *cm, w.Hosts["n1"].Role)
 		}
 	})
 }
@@ -192,13 +193,13 @@ func TestReturnOfAStoppedCM(t *testing.T) {
 func TestReturnOfAPrimaryWithAVirtualIP(t *testing.T) {
 	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
 		w.run(failover)
-		w.hosts["n1"].files["/data/"+confFile] += "listen_addresses = 'localhost,10.0.0.1," + fakeVirtualIP + "'\n"
+		w.Hosts["n1"].Files["/data/"+confFile] += "listen_addresses = 'localhost,10.0.0.1," + sitesim.VirtualIP + "'\n"
 		err := w.runner(func(n, s *Site) (sdr.Task, error) { return sdr.Return(s, n) }).Run(t.Context())
-		listens := *settingIn(w.hosts["n1"].files["/data/"+confFile], "listen_addresses")
-		if w.cm != nil && (err != nil || listens != "localhost,10.0.0.1") {
+		listens := *settingIn(w.Hosts["n1"].Files["/data/"+confFile], "listen_addresses")
+		if w.CM != nil && (err != nil || listens != "localhost,10.0.0.1") {
 			t.Errorf("Return = %v with listen_addresses %q, want success without the virtual IP address", err, listens)
 		}
-		if w.cm == nil && (err == nil || !strings.Contains(err.Error(), "could not create listen socket")) {
+		if w.CM == nil && (err == nil || !strings.Contains(err.Error(), "could not create listen socket")) {
 			t.Errorf("Return = %v, want the server's reason", err)
 		}
 	})
@@ -210,10 +211,10 @@ func TestReturnOfAMachineThatMissedTheFence(t *testing.T) {
 	onKinds(t, siteKinds[1:2], func(t *testing.T, w *fake) {
 		w.powerOff("n3")
 		w.run(failover)
-		w.silent, w.hosts["n3"].files["/app/bin/"+stopFile] = nil, ""
-		w.cm["north"].agent = "0" // as in the file of n3
+		w.silent, w.Hosts["n3"].Files["/app/bin/"+stopFile] = nil, ""
+		w.CM["north"].Agent = "0" // as in the file of n3
 		w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Return(s, n) })
-		if cm := w.cm["north"]; cm.agent != "2" {
+		if cm := w.CM["north"]; cm.Agent != "2" {
 			t.Errorf("CM is %+v, want agent_backup_open = 2", *cm)
 		}
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/internal/host/wait"
 	"github.com/gausskit/gausskit/internal/message/excerpt"
 	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // Timeouts for short commands. A command that exceeds them is assumed to be stuck on a hung server.
@@ -136,7 +137,7 @@ func (s *Site) sql(ctx context.Context, n *Node, statements string) (rows [][]st
 }
 
 // mark is the first column of every row that sql returns.
-const mark = "gk"
+const mark = scripts.RowMark
 
 // sqlError returns the first error in the output of gsql.
 func sqlError(text string) string {

@@ -15,6 +15,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/sitesim"
 )
 
 // siteKind describes one way to deploy a pair of clusters, for example with or without CM.
@@ -31,7 +33,7 @@ func (k siteKind) build(t *testing.T) *fake {
 	}
 	w := newFake(t)
 	if k.hasCM {
-		w.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
+		w.AddCM()
 	}
 	return w
 }
@@ -39,14 +41,14 @@ func (k siteKind) build(t *testing.T) *fake {
 // addThirdNodes gives each site one more standby.
 func (w *fake) addThirdNodes(cascade bool) {
 	for i, name := range []string{"n3", "s3"} {
-		h := w.copy(w.t).hosts[name[:1]+"2"]
-		h.node = &Node{Name: name, Host: name, Address: fmt.Sprintf("10.0.1.%d", i+1), Dir: "/data", Cascade: cascade}
+		h := w.copy(w.t).Hosts[name[:1]+"2"]
+		h.Name, h.Address, h.Cascade = name, fmt.Sprintf("10.0.1.%d", i+1), cascade
 		if cascade {
-			h.role = roleCascade
+			h.Role = roleCascade
 		}
-		w.hosts[name] = h
+		w.Hosts[name] = h
 	}
-	w.replicate()
+	w.Replicate()
 }
 
 // onKinds runs a test once for each kind of deployment. Each run has two partner sites of three
@@ -71,20 +73,20 @@ func onKinds(t *testing.T, kinds []siteKind, test func(*testing.T, *fake)) {
 // powerOff makes machines drop all packets.
 func (w *fake) powerOff(names ...string) {
 	w.silent = map[string]bool{}
-	for _, h := range w.hosts {
-		h.dss.mute = false // rejected logins are simulated only while the relation is being set up
+	for _, h := range w.Hosts {
+		h.DSS.Mute = false // rejected logins are simulated only while the relation is being set up
 	}
 	for _, name := range names {
-		h := w.hosts[name]
-		w.silent[name], h.runs, h.role, h.dss.serves = true, false, "", false
+		h := w.Hosts[name]
+		w.silent[name], h.Runs, h.Role, h.DSS.Serves = true, false, "", false
 	}
 }
 
 // primaries returns the servers that accept writes.
 func (w *fake) primaries() (names []string) {
-	for _, h := range append(w.at("north"), w.at("south")...) {
-		if h.writes() {
-			names = append(names, h.node.Name)
+	for _, h := range append(w.At("north"), w.At("south")...) {
+		if h.Writes() {
+			names = append(names, h.Name)
 		}
 	}
 	return names
@@ -92,7 +94,7 @@ func (w *fake) primaries() (names []string) {
 
 func (w *fake) wantPrimaryIn(site, situation string) {
 	w.t.Helper()
-	if all := w.primaries(); len(all) != 1 || w.hosts[all[0]].site != site {
+	if all := w.primaries(); len(all) != 1 || w.Hosts[all[0]].Site != site {
 		w.t.Errorf("%s: the primaries are %v, want one in %s", situation, all, site)
 	}
 }
@@ -112,8 +114,8 @@ func failoverLost(_, south *Site) (sdr.Task, error) { return sdr.Failover(south,
 // logins, because it still commits for its existing clients.
 func TestFenceStopsAServerThatRefusesLogins(t *testing.T) {
 	onKinds(t, siteKinds, func(t *testing.T, w *fake) {
-		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
-			return plan.Result{Exit: 2, Stderr: []byte("gsql: FATAL:  Too many clients already\n")}, h.site == "north" && h.runs && args[0] == "gsql"
+		w.before = func(h *sitesim.Host, args []string) (plan.Result, bool) {
+			return plan.Result{Exit: 2, Stderr: []byte("gsql: FATAL:  Too many clients already\n")}, h.Site == "north" && h.Runs && args[0] == "gsql"
 		}
 		w.run(failover)
 		w.wantPrimaryIn("south", "north refuses logins")
@@ -131,8 +133,8 @@ func TestFailoverWithSilentMachines(t *testing.T) {
 				t.Errorf("without %v: %v", dead, err)
 			}
 			w.wantPrimaryIn("south", fmt.Sprint("without ", dead))
-			if w.waited > time.Minute {
-				t.Errorf("without %v: %v of timeouts", dead, w.waited)
+			if w.Waited > time.Minute {
+				t.Errorf("without %v: %v of timeouts", dead, w.Waited)
 			}
 		}
 	})
@@ -154,15 +156,15 @@ func TestTasksThatCannotFinishAreRefused(t *testing.T) {
 		w.powerOff("s3")
 		w.wantRefusal(switchover, "south is not ready: s3: the machine is unreachable")
 
-		if w = begin.copy(t); w.array == nil {
-			for _, h := range w.at("south") {
-				h.runs = false
+		if w = begin.copy(t); w.Array == nil {
+			for _, h := range w.At("south") {
+				h.Runs = false
 			}
 			w.wantRefusal(failover, "none of its servers responds")
 		}
-		if w = begin.copy(t); w.cm != nil {
-			w.before = func(_ *fakeHost, args []string) (plan.Result, bool) {
-				return plan.Result{Exit: notThere}, slices.Contains(args, "pssh")
+		if w = begin.copy(t); w.CM != nil {
+			w.before = func(_ *sitesim.Host, args []string) (plan.Result, bool) {
+				return plan.Result{Exit: scripts.NotThere}, slices.Contains(args, "pssh")
 			}
 			w.wantRefusal(switchover, "pssh is not in the PATH")
 		}
@@ -175,7 +177,7 @@ func TestFailoverToCMWithoutAMajority(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, w *fake) {
 		w.powerOff("s2")
-		w.cm["south"].headless = true
+		w.CM["south"].Headless = true
 		w.wantRefusal(failover, "1 of 2 machines are not a majority")
 	})
 }
@@ -215,8 +217,8 @@ func TestConfirmationWarnsOfCM(t *testing.T) {
 // node, because the run mode of that node is unknown.
 func TestNodeThatCMDoesNotList(t *testing.T) {
 	onKinds(t, []siteKind{{gssdr.Stream, true}}, func(t *testing.T, w *fake) {
-		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
-			return plan.Result{}, h == w.hosts["n2"] && slices.Contains(args, ownParameters) && args[4] == "list"
+		w.before = func(h *sitesim.Host, args []string) (plan.Result, bool) {
+			return plan.Result{}, h == w.Hosts["n2"] && slices.Contains(args, scripts.OwnParameters) && args[4] == "list"
 		}
 		if err := w.runner(switchover).Run(t.Context()); err == nil || !strings.Contains(err.Error(), "shows "+doubleMode+" as []") {
 			t.Errorf("got %v", err)
@@ -233,9 +235,9 @@ func TestCascadeStandbyKeepsItsRole(t *testing.T) {
 			w.addThirdNodes(true)
 			w.run(start)
 			w.run(switchover)
-			south := w.hosts["s3"].role
+			south := w.Hosts["s3"].Role
 			w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Switchover(s, n) })
-			if north := w.hosts["n3"].role; south != roleCascade || north != roleCascade {
+			if north := w.Hosts["n3"].Role; south != roleCascade || north != roleCascade {
 				t.Errorf("%+v: s3 was %s, n3 is %s", k, south, north)
 			}
 			w.powerOff("s2") // the standby that s3 would follow
@@ -248,14 +250,14 @@ func TestCascadeStandbyKeepsItsRole(t *testing.T) {
 // determines whether the promotion succeeded.
 func TestSlowPromotion(t *testing.T) {
 	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
-		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
+		w.before = func(h *sitesim.Host, args []string) (plan.Result, bool) {
 			if args[0] != "gs_ctl" || (args[1] != "notify" && args[1] != "start") {
 				return plan.Result{}, false
 			}
 			if !strings.HasSuffix(strings.Join(args, " "), " -t 20") {
 				t.Errorf("no timeout in %v", args)
 			}
-			r := h.gsCtl(w, args[1:])
+			r := h.Control(w.World, args[1:])
 			if args[1] == "notify" {
 				r.Exit = 1
 			}
@@ -272,8 +274,8 @@ func TestCMRefusesToStart(t *testing.T) {
 	onManaged(t, func(t *testing.T, begin *fake) {
 		for _, refusals := range []int{1, 1 << 30} {
 			w, left := begin.copy(t), refusals
-			w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
-				refuses := args[0] == "cm_ctl" && args[1] == "start" && !w.cm[h.site].runs && left > 0
+			w.before = func(h *sitesim.Host, args []string) (plan.Result, bool) {
+				refuses := args[0] == "cm_ctl" && args[1] == "start" && !w.CM[h.Site].Runs && left > 0
 				if refuses {
 					left--
 				}
@@ -292,13 +294,13 @@ func TestCMRefusesToStart(t *testing.T) {
 func TestFilesAreInPlaceBeforeTheStart(t *testing.T) {
 	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
 		const forCM = "/app/bin/" + maintenanceFile
-		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
-			if mode := settingIn(h.files["/data/"+confFile], "stream_cluster_run_mode"); slices.Contains(args, modePending) && *mode != string(runPrimary) {
-				t.Errorf("%s is started for its promotion as %s", h.node.Name, *mode)
+		w.before = func(h *sitesim.Host, args []string) (plan.Result, bool) {
+			if mode := settingIn(h.Files["/data/"+confFile], "stream_cluster_run_mode"); slices.Contains(args, modePending) && *mode != string(runPrimary) {
+				t.Errorf("%s is started for its promotion as %s", h.Name, *mode)
 			}
-			_, has := h.files[forCM]
-			if _, maintained := h.files["/data/"+maintenanceFile]; args[0] == "cm_ctl" && args[1] == "start" && has != maintained {
-				t.Errorf("CM of %s is started with %s: %t, want %t", h.site, forCM, has, maintained)
+			_, has := h.Files[forCM]
+			if _, maintained := h.Files["/data/"+maintenanceFile]; args[0] == "cm_ctl" && args[1] == "start" && has != maintained {
+				t.Errorf("CM of %s is started with %s: %t, want %t", h.Site, forCM, has, maintained)
 			}
 			return plan.Result{}, false
 		}
@@ -329,9 +331,9 @@ func TestReleasedTasksCanBeResumed(t *testing.T) {
 // new standby site.
 func TestFormerPrimaryKeepsNoSlot(t *testing.T) {
 	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
-		before := len(w.hosts["n1"].slots)
+		before := len(w.Hosts["n1"].Slots)
 		w.run(switchover)
-		if north, south := w.hosts["n1"].slots, w.hosts["s1"].slots; before != 1 || len(north) != 0 || len(south) != 1 {
+		if north, south := w.Hosts["n1"].Slots, w.Hosts["s1"].Slots; before != 1 || len(north) != 0 || len(south) != 1 {
 			t.Errorf("n1 had %d slots, and has %v; s1 has %v; want one slot that moves to s1", before, north, south)
 		}
 	})

@@ -14,6 +14,8 @@
 //	})
 //	task, err := sdr.Start(north, south)
 //
+// For tests, package [github.com/gausskit/gausskit/sdr/omsite/omsitetest] simulates two sites.
+//
 // # How steps are verified
 //
 // The exit statuses and final messages of these tools are unreliable. For example, "gs_ctl

@@ -11,22 +11,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/plan"
-)
-
-// Shell functions for files. Files are replaced atomically and durably. The meaningful exit
-// statuses are listed below.
-const (
-	readFile = `[ -e "$1" ] || exit 9; exec cat -- "$1"`
-	// $1 is the file to write. If $2 is not empty, the script fails unless the file $2 exists. The
-	// new file is readable only by its owner.
-	writeFile = `[ -z "$2" ] || [ -e "$2" ] || exit 9; umask 077; d=${1%/*}; [ -d "$d" ] || mkdir -p -- "$d"
-dd of="$1.new" conv=fsync status=none; mv -f -- "$1.new" "$1"; exec sync "$d"`
-	// $1 is the file; $2 is the checksum of its expected content. Mode and owner are preserved.
-	replaceFile = `[ "$(sha256sum <"$1" | cut -c1-64)" = "$2" ] || exit 9
-cp -p -- "$1" "$1.new"; dd of="$1.new" conv=fsync status=none; mv -f -- "$1.new" "$1"; exec sync "${1%/*}"`
-	removeFiles = `rm -rf -- "$@"`
-	isMissing   = `[ ! -e "$1" ] || exit 9`
-	notThere    = 9
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // errChanged means that another process modified the file concurrently.
@@ -36,7 +21,7 @@ func (s *Site) shell(ctx context.Context, n *Node, stdin []byte, script string, 
 	ctx, cancel := context.WithTimeout(ctx, toolTimeout)
 	defer cancel()
 	r, err := s.run(ctx, n, stdin, append([]string{"sh", "-euc", script, "sh"}, args...)...)
-	if err == nil && r.Exit != 0 && r.Exit != notThere {
+	if err == nil && r.Exit != 0 && r.Exit != scripts.NotThere {
 		err = fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: "sh", Exit: r.Exit, Line: lastLine(string(r.Stderr))})
 	}
 	return r, err
@@ -44,7 +29,7 @@ func (s *Site) shell(ctx context.Context, n *Node, stdin []byte, script string, 
 
 // read returns the content of a file on a node. ok is false if the file does not exist.
 func (s *Site) read(ctx context.Context, n *Node, path string) (text []byte, ok bool, err error) {
-	r, err := s.shell(ctx, n, nil, readFile, path)
+	r, err := s.shell(ctx, n, nil, scripts.ReadFile, path)
 	if err != nil {
 		return nil, false, fmt.Errorf("read %s: %w", path, err)
 	}
@@ -53,7 +38,7 @@ func (s *Site) read(ctx context.Context, n *Node, path string) (text []byte, ok 
 
 // write writes a file on a node, readable only by its owner.
 func (s *Site) write(ctx context.Context, n *Node, path string, text []byte) error {
-	if _, err := s.shell(ctx, n, text, writeFile, path, ""); err != nil {
+	if _, err := s.shell(ctx, n, text, scripts.WriteFile, path, ""); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
@@ -61,7 +46,7 @@ func (s *Site) write(ctx context.Context, n *Node, path string, text []byte) err
 
 // remove removes files and directories on a node.
 func (s *Site) remove(ctx context.Context, n *Node, paths ...string) error {
-	_, err := s.shell(ctx, n, nil, removeFiles, paths...)
+	_, err := s.shell(ctx, n, nil, scripts.RemoveFiles, paths...)
 	return err
 }
 
@@ -89,8 +74,8 @@ func (s *Site) editOnce(ctx context.Context, n *Node, path string, change func(t
 		return err
 	}
 	sum := sha256.Sum256(old)
-	r, err := s.shell(ctx, n, []byte(text), replaceFile, path, hex.EncodeToString(sum[:]))
-	if err == nil && r.Exit == notThere {
+	r, err := s.shell(ctx, n, []byte(text), scripts.ReplaceFile, path, hex.EncodeToString(sum[:]))
+	if err == nil && r.Exit == scripts.NotThere {
 		err = fmt.Errorf("%s: %w", n.Name, errChanged)
 	}
 	if err != nil {

@@ -26,7 +26,7 @@ func TestFailedTasksAreUndone(t *testing.T) {
 	related.run(start)
 	related.clients, related.single = true, true
 	managed := begin.copy(t)
-	managed.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
+	managed.AddCM()
 	managed.run(start)
 	managed.clients, managed.single = true, true
 	type failing struct {

@@ -20,64 +20,34 @@ import (
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/sitesim"
 )
 
 // newFake creates two clusters, each with a primary and a standby.
-func newFake(t *testing.T) *fake {
-	w := &fake{t: t, hosts: map[string]*fakeHost{}, poll: time.Millisecond}
-	for i, name := range []string{"n1", "n2", "s1", "s2"} {
-		const port = 26000
-		n := &Node{Name: name, Host: name, Address: fmt.Sprintf("10.0.0.%d", i+1), Dir: "/data"}
-		peer := fmt.Sprintf("10.0.0.%d", i+1+1-2*(i%2))
-		h := &fakeHost{site: map[byte]string{'n': "north", 's': "south"}[name[0]], node: n, ages: map[string]int{}}
-		h.files = map[string]string{
-			"/data/" + confFile: fmt.Sprintf("port = %d\nreplconninfo1 = 'localhost=%s localport=%d remotehost=%s remoteport=%d'\n", port, n.Address, port+1, peer, port+1),
-			"/data/" + hbaFile:  "local all all trust\nhost all all 127.0.0.1/32 trust\nhost replication omm 10.0.0.0/24 trust\n",
-		}
-		h.runs, h.role, h.system, h.term = true, map[int]string{0: rolePrimary, 1: roleStandby}[i%2], h.site, 1
-		w.hosts[name] = h
-	}
-	w.replicate()
-	return w
-}
+func newFake(t *testing.T) *fake { return inject(t, sitesim.New()) }
 
 // copy returns a copy of the simulated clusters for another run.
 func (w *fake) copy(t *testing.T) *fake {
-	c := &fake{t: t, hosts: map[string]*fakeHost{}, now: w.now, poll: w.poll, clients: w.clients, single: w.single, acked: slices.Clone(w.acked)}
-	for name, h := range w.hosts {
-		twin := *h
-		twin.files, twin.ages, twin.wal, twin.slots, twin.upstream = maps.Clone(h.files), maps.Clone(h.ages), slices.Clone(h.wal), slices.Clone(h.slots), nil
-		c.hosts[name] = &twin
-	}
-	if w.array != nil {
-		twin := *w.array
-		c.array = &twin
-	}
-	if w.cm != nil {
-		c.cm = map[string]*fakeCM{}
-		for site, m := range w.cm {
-			twin := *m
-			c.cm[site] = &twin
-		}
-	}
-	c.replicate()
+	c := inject(t, w.Clone())
+	c.poll, c.clients, c.single, c.acked = w.poll, w.clients, w.single, slices.Clone(w.acked)
+	c.Replicate()
 	return c
 }
 
 // sites returns new Site values for both clusters, as a newly started process would create them.
 func (w *fake) sites() (north, south *Site) {
 	make := func(name string) *Site {
-		c := Config{Name: name, Partner: map[string]string{"north": "south", "south": "north"}[name], HasCM: w.cm != nil, Port: 26000, Exec: w, Patience: 20 * time.Second, Poll: w.poll, Env: []string{"GAUSSHOME=/app", "PGHOST=/run"},
-			Login: func(context.Context) (gssdr.Login, error) { return gssdr.NewLogin("dr_user", fakePassword) }}
+		c := Config{Name: name, Partner: map[string]string{"north": "south", "south": "north"}[name], HasCM: w.CM != nil, Port: 26000, Exec: w, Patience: 20 * time.Second, Poll: w.poll, Env: []string{"GAUSSHOME=/app", "PGHOST=/run"},
+			Login: func(context.Context) (gssdr.Login, error) { return gssdr.NewLogin("dr_user", sitesim.Password) }}
 		if w.noLogin {
 			c.Login = func(context.Context) (gssdr.Login, error) { return gssdr.Login{}, errors.New("no user was given") }
 		}
-		if w.array != nil {
-			c.Storage, c.Env = w.array.storage, append(c.Env, "DSS_HOME=/dss")
+		if w.Array != nil {
+			c.Storage, c.Env = w.Array.Storage, append(c.Env, "DSS_HOME=/dss")
 		}
-		for _, host := range slices.Sorted(maps.Keys(w.hosts)) {
-			if h := w.hosts[host]; h.site == name {
-				c.Nodes = append(c.Nodes, *h.node)
+		for _, host := range slices.Sorted(maps.Keys(w.Hosts)) {
+			if h := w.Hosts[host]; h.Site == name {
+				c.Nodes = append(c.Nodes, Node{Name: h.Name, Host: h.Name, Address: h.Address, Dir: sitesim.DataDir, Cascade: h.Cascade})
 			}
 		}
 		s, err := New(c)
@@ -124,17 +94,17 @@ func (w *fake) run(do task) {
 // omits details that may differ between runs: the save count, which server was the leader, the WAL
 // position, the position of a rejected switchover, and the encrypted form of a new login.
 func (w *fake) ends() string {
-	w.replicate()
+	w.Replicate()
 	var b strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(w.hosts)) {
-		h := w.hosts[name]
-		fmt.Fprintf(&b, "%s runs=%t %s %s maintained=%t barred=%t %+v\n", name, h.runs, h.role, h.detail, h.maintained, h.barred, h.dss)
-		for _, file := range slices.Sorted(maps.Keys(h.files)) {
-			text := h.files[file]
+	for _, name := range slices.Sorted(maps.Keys(w.Hosts)) {
+		h := w.Hosts[name]
+		fmt.Fprintf(&b, "%s runs=%t %s %s maintained=%t barred=%t %+v\n", name, h.Runs, h.Role, h.Detail, h.Maintained, h.Barred, h.DSS)
+		for _, file := range slices.Sorted(maps.Keys(h.Files)) {
+			text := h.Files[file]
 			if strings.Contains(file, recordDir) || strings.HasPrefix(file, "/app/bin/hadr.key") { // the key files are left in place
 				continue
 			}
-			if file == dualInst { // drop the default run mode, which is the same as having no setting
+			if file == sitesim.InstPath { // drop the default run mode, which is the same as having no setting
 				text = strings.ReplaceAll(strings.ReplaceAll(text, " ", ""), clusterMode+"="+string(runPrimary)+"\n", "")
 			}
 			fmt.Fprintf(&b, "  %s: %s\n", file, strings.ReplaceAll(text, "\n", "\n    "))
@@ -142,7 +112,7 @@ func (w *fake) ends() string {
 	}
 	north, south := w.sites()
 	for _, s := range []*Site{north, south} {
-		if m := w.cm[s.Name()]; m != nil {
+		if m := w.CM[s.Name()]; m != nil {
 			fmt.Fprintf(&b, "CM of %s: %+v\n", s.Name(), *m)
 		}
 		r, err := s.load(w.t.Context())
@@ -150,7 +120,7 @@ func (w *fake) ends() string {
 			w.t.Fatal(err)
 		}
 		r.Saved, r.End, r.Term, r.Login, r.Main, r.Refused, r.Store = 0, 0, 0, nil, "", 0, ""
-		if w.array == nil {
+		if w.Array == nil {
 			r.Mode = ""
 		}
 		text, err := json.MarshalIndent(r, "", "  ")
@@ -177,10 +147,10 @@ func differ(got, want string) string {
 
 // missing counts the acknowledged rows that the primary lacks.
 func (w *fake) missing() (n int) {
-	for _, h := range w.hosts {
-		if h.runs && h.role == rolePrimary {
+	for _, h := range w.Hosts {
+		if h.Runs && h.Role == rolePrimary {
 			for _, row := range w.acked {
-				if !slices.Contains(h.wal, row) {
+				if !slices.Contains(h.WAL, row) {
 					n++
 				}
 			}
@@ -211,7 +181,7 @@ func TestKilledTasksResume(t *testing.T) {
 	related.run(start)
 	related.clients, related.single = true, true
 	managed := begin.copy(t)
-	managed.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
+	managed.AddCM()
 	managedPair := managed.copy(t)
 	managedPair.run(start)
 	managedPair.clients, managedPair.single = true, true
@@ -276,7 +246,7 @@ func TestKilledTasksResume(t *testing.T) {
 						w.cancel = cancel
 						err := w.runner(x.do).Run(ctx)
 						cancel(nil)
-						w.dead, w.stop, w.now = false, nil, w.now+staleAfter+1
+						w.dead, w.stop, w.Now = false, nil, w.Now+staleAfter+1
 						n, _ := w.sites()
 						if p, err := n.Progress().Load(t.Context()); err == nil && p.Ended {
 							continue // the task had finished except for releasing its lock
@@ -307,7 +277,7 @@ func TestMissingHasCMIsReported(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
 	north, south := w.sites()
-	w.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
+	w.AddCM()
 	north.c.Patience, south.c.Patience = time.Millisecond, time.Millisecond
 	task, err := sdr.Start(north, south)
 	if err != nil {
@@ -326,40 +296,40 @@ func TestMissingHasCMIsReported(t *testing.T) {
 func TestRelationOfGsSdrIsContinued(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
-	w.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
+	w.AddCM()
 	w.run(start)
 	const record = `{"remoteClusterConf": {"port": 26000, "shards": [[{"ip": "10.0.0.3", "dataIp": "10.0.0.3"}, {"ip": "10.0.0.4", "dataIp": "10.0.0.4"}]]}, ` +
 		`"localClusterConf": {"port": 26000, "shards": [[{"ip": "10.0.0.1", "dataIp": "10.0.0.1"}, {"ip": "10.0.0.2", "dataIp": "10.0.0.2"}]]}}`
 	const cabin = "/run/streaming_cabin/"
-	for _, h := range w.hosts {
-		if h.site == "north" && (h.files[cabin+"cluster_conf_record"] != record || h.files[cabin+".hadr_cluster_stat"] != "archive") {
-			t.Errorf("%s has record %q and state %q, want %q and \"archive\"", h.node.Name, h.files[cabin+"cluster_conf_record"], h.files[cabin+".hadr_cluster_stat"], record)
+	for _, h := range w.Hosts {
+		if h.Site == "north" && (h.Files[cabin+"cluster_conf_record"] != record || h.Files[cabin+".hadr_cluster_stat"] != "archive") {
+			t.Errorf("%s has record %q and state %q, want %q and \"archive\"", h.Name, h.Files[cabin+"cluster_conf_record"], h.Files[cabin+".hadr_cluster_stat"], record)
 		}
-		maps.DeleteFunc(h.files, func(name, _ string) bool { return strings.Contains(name, recordDir) })
-		h.files[cabin+".streaming_start_primary.step"] = "7_build_dn_instance_step"
+		maps.DeleteFunc(h.Files, func(name, _ string) bool { return strings.Contains(name, recordDir) })
+		h.Files[cabin+".streaming_start_primary.step"] = "7_build_dn_instance_step"
 	}
 	const toolRule = "host all omm 10.0.0.1/32 trust\n"
-	hba := w.hosts["s1"].node.Dir + "/" + hbaFile
-	w.hosts["s1"].files[hba] += toolRule
+	hba := sitesim.DataDir + "/" + hbaFile
+	w.Hosts["s1"].Files[hba] += toolRule
 	w.clients, w.single, w.noLogin = true, true, true
 	w.run(switchover)
 	if n := w.missing(); n > 0 {
 		t.Errorf("%d rows are lost", n)
 	}
-	if rules := w.hosts["s1"].files[hba]; !strings.Contains(rules, toolRule) {
+	if rules := w.Hosts["s1"].Files[hba]; !strings.Contains(rules, toolRule) {
 		t.Errorf("the switchover has removed a rule of gs_sdr:\n%s", rules)
 	}
 	north, south := w.sites()
 	st, err := north.Look(t.Context())
-	if err != nil || st.Role != sdr.RoleStandby || st.Partner != "south" || w.hosts["n1"].files[cabin+".hadr_cluster_stat"] != "recovery" {
+	if err != nil || st.Role != sdr.RoleStandby || st.Partner != "south" || w.Hosts["n1"].Files[cabin+".hadr_cluster_stat"] != "recovery" {
 		t.Errorf("Look at north = %+v, %v; want a standby of south, with \"recovery\" in its state file", st, err)
 	}
 	w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Stop(s, n) })
 	if st, err = south.Look(t.Context()); err != nil || st.Role != sdr.RoleAlone || !st.Writable {
 		t.Errorf("Look at south after Stop = %+v, %v; want a writable site without a partner", st, err)
 	}
-	for name, h := range w.hosts {
-		for file := range h.files {
+	for name, h := range w.Hosts {
+		for file := range h.Files {
 			if strings.HasPrefix(file, cabin) {
 				t.Errorf("%s still has %s", name, file)
 			}
@@ -375,12 +345,12 @@ func TestReturnCopiesWhatDiffers(t *testing.T) {
 	w.clients, w.single = true, true
 	w.run(failover)
 	w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Return(s, n) })
-	for name, h := range w.hosts {
-		if want := map[string]int{"south": 1}[h.site]; h.copies != want { // the full copies made by the start task
-			t.Errorf("%s was copied %d times, want %d", name, h.copies, want)
+	for name, h := range w.Hosts {
+		if want := map[string]int{"south": 1}[h.Site]; h.Copies != want { // the full copies made by the start task
+			t.Errorf("%s was copied %d times, want %d", name, h.Copies, want)
 		}
-		if strings.Contains(strings.Join(strings.Fields(h.files["/data/"+hbaFile]), " "), "all omm 10.0.0") {
-			t.Errorf("%s: the lines for builds are still there:\n%s", name, h.files["/data/"+hbaFile])
+		if strings.Contains(strings.Join(strings.Fields(h.Files["/data/"+hbaFile]), " "), "all omm 10.0.0") {
+			t.Errorf("%s: the lines for builds are still there:\n%s", name, h.Files["/data/"+hbaFile])
 		}
 	}
 	north, _ := w.sites()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/sitesim"
 )
 
 // wantNoChange runs a task that must be refused, and must leave neither a change nor an unfinished task.
@@ -34,7 +35,7 @@ func TestWrongPasswordIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, k := range siteKinds[:2] {
 		k.build(t).simulate(t, func(t *testing.T, w *fake) {
-			w.password = "Another_12"
+			w.Password = "Another_12"
 			w.wantNoChange(start, "cannot log in as dr_user on n1: Invalid username/password")
 		})
 	}
@@ -44,7 +45,7 @@ func TestWrongPasswordIsRefused(t *testing.T) {
 func TestReplicationUserNeedsNoDatabase(t *testing.T) {
 	t.Parallel()
 	newFake(t).simulate(t, func(t *testing.T, w *fake) {
-		w.before = func(_ *fakeHost, args []string) (plan.Result, bool) {
+		w.before = func(_ *sitesim.Host, args []string) (plan.Result, bool) {
 			return plan.Result{Exit: 2, Stderr: []byte(`gsql: FATAL:  permission denied for database "postgres"`)}, strings.Contains(strings.Join(args, " "), "-U dr_user")
 		}
 		w.run(start)
@@ -67,7 +68,7 @@ func TestCascadeStandbyUnderCMIsRefused(t *testing.T) {
 	siteKind{hasCM: true}.build(t).simulate(t, func(t *testing.T, w *fake) {
 		w.addThirdNodes(true)
 		w.wantNoChange(start, "s3 is installed as a cascade standby")
-		w.hosts["s3"].node.Cascade, w.hosts["s3"].role = false, roleStandby
+		w.Hosts["s3"].Cascade, w.Hosts["s3"].Role = false, roleStandby
 		w.run(start)
 		w.wantNoChange(switchover, "n3 is installed as a cascade standby")
 	})
@@ -75,10 +76,10 @@ func TestCascadeStandbyUnderCMIsRefused(t *testing.T) {
 
 // withTablespace gives north a relative tablespace, and each cluster its own node name.
 func (w *fake) withTablespace() {
-	for _, h := range w.hosts {
-		h.files["/data/"+confFile] += "pgxc_node_name = 'dn_" + h.site + "'\n"
-		if h.site == "north" {
-			h.spaces = "dn_north"
+	for _, h := range w.Hosts {
+		h.Files["/data/"+confFile] += "pgxc_node_name = 'dn_" + h.Site + "'\n"
+		if h.Site == "north" {
+			h.Spaces = "dn_north"
 		}
 	}
 }
@@ -89,11 +90,11 @@ func TestCopyFindsItsTablespaces(t *testing.T) {
 	t.Parallel()
 	newFake(t).simulate(t, func(t *testing.T, w *fake) {
 		w.withTablespace()
-		w.hosts["s2"].files["/data/"+confFile] += "application_name = 'second'\n"
+		w.Hosts["s2"].Files["/data/"+confFile] += "application_name = 'second'\n"
 		w.run(start)
 		w.run(stop)
 		for name, application := range map[string]string{"s1": "dn_south", "s2": "second"} {
-			text := w.hosts[name].files["/data/"+confFile]
+			text := w.Hosts[name].Files["/data/"+confFile]
 			if !strings.Contains(text, "pgxc_node_name = 'dn_north'") || !strings.Contains(text, "application_name = '"+application+"'") {
 				t.Errorf("%s has\n%swant the node name dn_north and the application name %s", name, text, application)
 			}
@@ -106,7 +107,7 @@ func TestTablespaceUnderAnotherNameIsReported(t *testing.T) {
 	t.Parallel()
 	newFake(t).simulate(t, func(t *testing.T, w *fake) {
 		w.withTablespace()
-		w.hosts["s1"].spaces = "dn_north"
+		w.Hosts["s1"].Spaces = "dn_north"
 		_, south := w.sites()
 		const want = "set pgxc_node_name = 'dn_north' on all servers of south"
 		if err := (streaming{south}).checkTablespaces(t.Context(), south.nodes()[0]); err == nil || !strings.Contains(err.Error(), want) {

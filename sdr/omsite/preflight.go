@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/sdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 var _ sdr.Preflight = (*Site)(nil)
@@ -81,17 +82,14 @@ func (s *Site) FenceAdvice() string {
 	return "CM will start a primary there when the machines return, unless each has the file $GAUSSHOME/bin/" + stopFile
 }
 
-// findProgram is a script that exits with status notThere if program $1 is not in the PATH.
-const findProgram = `command -v "$1" >/dev/null || exit 9`
-
 // hasTools checks that the programs that stop and start the servers work on each node.
 func (s *Site) hasTools(ctx context.Context) error {
 	return s.onEach(ctx, func(ctx context.Context, n *Node) error {
 		if _, err := s.isDown(ctx, n); err != nil || !s.c.HasCM || len(s.c.Nodes) == 1 {
 			return err
 		}
-		r, err := s.shell(ctx, n, nil, findProgram, "pssh")
-		if err == nil && r.Exit == notThere {
+		r, err := s.shell(ctx, n, nil, scripts.FindProgram, "pssh")
+		if err == nil && r.Exit == scripts.NotThere {
 			err = fmt.Errorf("%s: pssh is not in the PATH, and cm_ctl and gs_guc need it; OM installs it in <gaussdbToolPath>/script/gspylib/pssh/bin", n.Name)
 		}
 		return err

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // Progress implements [sdr.Site]. The progress is stored on the nodes, and gs_sdr and gs_ddr
@@ -81,17 +82,6 @@ func (h holder) hasExited(me holder) bool {
 	return h.Machine != "" && h.Machine == me.Machine && startTime(h.PID) != h.Began
 }
 
-// listLocks prints the age, name and content of each lock file in directory $1 whose name begins
-// with $2. It also prints whether the tool gs_$3 is running.
-const listLocks = `now=$(date +%s)
-for f in "$1"/"$2"*; do [ -e "$f" ] || continue
-echo "$((now - $(stat -c %Y -- "$f"))) ${f##*/} $(tr -d '\n' <"$f")"; done
-ps -u "$(id -u)" -o args= 2>/dev/null | grep -q "[g]s_$3" && echo running || true`
-
-// touchFile updates a lock file's modification time. It does not recreate a missing file, because
-// the lock was removed on purpose.
-const touchFile = `touch -c -- "$1"`
-
 // Lock implements [plan.Store].
 func (p *progress) Lock(ctx context.Context) (func() error, error) {
 	id := make([]byte, 16)
@@ -134,7 +124,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 		locks[n.Name] = path.Join(p.s.runDir(n), name)
 	}
 	for _, n := range p.s.probeAll(ctx) {
-		r, err := p.s.shell(ctx, n, nil, listLocks, p.s.runDir(n), p.s.lockPrefix(), strings.TrimPrefix(p.s.procedures().tool().String(), "gs_"))
+		r, err := p.s.shell(ctx, n, nil, scripts.ListLocks, p.s.runDir(n), p.s.lockPrefix(), strings.TrimPrefix(p.s.procedures().tool().String(), "gs_"))
 		if err != nil {
 			errs = append(errs, err)
 			continue
@@ -213,7 +203,7 @@ func (p *progress) renew(ctx context.Context, locks map[string]string) {
 			return
 		}
 		for _, n := range p.s.probeAll(ctx) {
-			_, _ = p.s.shell(ctx, n, nil, touchFile, locks[n.Name]) // Save detects a lost lock
+			_, _ = p.s.shell(ctx, n, nil, scripts.TouchFile, locks[n.Name]) // Save detects a lost lock
 		}
 	}
 }
@@ -294,11 +284,11 @@ func (p *progress) Save(ctx context.Context, new plan.Progress) error {
 	}
 	done, errs := 0, []error(nil)
 	for _, n := range p.s.probeAll(ctx) {
-		r, err := p.s.shell(ctx, n, append(text, '\n'), writeFile, path.Join(p.s.files(n), progressFile), locks[n.Name])
+		r, err := p.s.shell(ctx, n, append(text, '\n'), scripts.WriteFile, path.Join(p.s.files(n), progressFile), locks[n.Name])
 		switch {
 		case err != nil:
 			errs = append(errs, err)
-		case r.Exit == notThere:
+		case r.Exit == scripts.NotThere:
 			return fmt.Errorf("%w: the lock of %s on %s was lost", plan.ErrBusy, p.s.c.Name, n.Name)
 		default:
 			done++

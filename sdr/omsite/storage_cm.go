@@ -8,6 +8,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // This file operates the CM of a cluster on shared storage.
@@ -18,25 +20,15 @@ const (
 	cmServer = "--server"
 )
 
-// ownParameters runs "cm_ctl $1 --param $2 ..." for the node on which the script runs. It exits with
-// status notThere if $2 is --server and the node has no cm_server.
-//
-// For a whole cluster, cm_ctl waits for each unreachable machine and then skips it. Its exit status
-// covers only the last node.
-const ownParameters = `view=$(cm_ctl view -N); id=$(echo "$view" | sed -n 's/^node://p'); : "${id:?cm_ctl view shows no node}"
-action=$1; shift
-case $1:$view in --server:*cmServerLocalHAPort*) ;; --server:*) exit 9 ;; esac
-exec cm_ctl "$action" --param "$@" -n "$id"`
-
 // cmParameters sets, reloads or lists the parameters of one part of CM on a node. ok is false if the
 // node does not have that part.
 func (s sharedStorage) cmParameters(ctx context.Context, n *Node, action, part string, args ...string) (text string, ok bool, err error) {
-	r, err := s.runWithin(ctx, toolTimeout, n, slices.Concat([]string{"sh", "-euc", ownParameters, "sh", action, part}, args)...)
+	r, err := s.runWithin(ctx, toolTimeout, n, slices.Concat([]string{"sh", "-euc", scripts.OwnParameters, "sh", action, part}, args)...)
 	// A reload fails if the part is not running. The part then reads its file when it starts.
-	if failed := r.Exit != 0 && r.Exit != notThere; err == nil && failed && action != "reload" {
+	if failed := r.Exit != 0 && r.Exit != scripts.NotThere; err == nil && failed && action != "reload" {
 		err = fmt.Errorf("%s: cm_ctl %s --param %s: %s", n.Name, action, part, cmp.Or(lastLine(string(r.Stderr), string(r.Stdout)), "no output"))
 	}
-	return string(r.Stdout), r.Exit != notThere, err
+	return string(r.Stdout), r.Exit != scripts.NotThere, err
 }
 
 // setCMMode writes the run mode to CM's files on a node. If reload is set, CM reads them again.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/dss"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // This file queries, starts and stops the dssservers of a cluster on shared storage, and handles
@@ -108,18 +109,13 @@ func (s sharedStorage) stopStorage(ctx context.Context, n *Node) error {
 		if up != nil || err != nil {
 			return n.Name + ": dssserver is still responding", err
 		}
-		r, err := s.shell(ctx, n, nil, findStorage, s.value(n, "DSS_HOME"))
+		r, err := s.shell(ctx, n, nil, scripts.FindStorage, s.value(n, "DSS_HOME"))
 		if strings.TrimSpace(string(r.Stdout)) != "" {
 			return n.Name + ": dssserver has not exited", err
 		}
 		return "", err
 	})
 }
-
-// findStorage is a script that finds the dssserver process whose DSS_HOME is $1. The process
-// lingers briefly after it stops responding, and no other dssserver can start in that time.
-const findStorage = `pid=$(tr -cd 0-9 <"$1/process/dss.process" 2>/dev/null) || true
-[ -z "$pid" ] || ps -p "$pid" -o pid=,comm= | grep dssserver || true`
 
 // errUncleanShutdown means that the databases did not shut down cleanly, so the end of the WAL is
 // unknown.

@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr/gssdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // This file starts and stops the servers of a cluster on shared storage, through CM or directly.
@@ -263,11 +264,8 @@ func (s sharedStorage) start(ctx context.Context, m runMode) error {
 	})
 }
 
-// startDetached starts a detached program. $1 is its log file.
-const startDetached = `log=$1; shift; mkdir -p -- "$(dirname -- "$log")"; setsid "$@" >>"$log" 2>&1 </dev/null &`
-
 func (s sharedStorage) runDetached(ctx context.Context, n *Node, log string, args ...string) error {
-	_, err := s.shell(ctx, n, nil, startDetached, append([]string{path.Join(s.files(n), log+".log")}, args...)...)
+	_, err := s.shell(ctx, n, nil, scripts.StartDetached, append([]string{path.Join(s.files(n), log+".log")}, args...)...)
 	return err
 }
 

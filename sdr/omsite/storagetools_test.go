@@ -12,6 +12,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/sitesim"
 )
 
 // These tests cover behaviour of the real CM, OM and servers on shared storage. See test/cmlab.
@@ -20,17 +22,17 @@ import (
 // primary cluster, and CM's virtual IP address in listen_addresses.
 func TestDualReturnOfADeadPrimary(t *testing.T) {
 	onKinds(t, []siteKind{{gssdr.Stream, true}}, func(t *testing.T, w *fake) {
-		dead := w.hosts["n1"]
-		dead.files["/data/"+confFile] += "listen_addresses = 'localhost,10.0.0.1," + fakeVirtualIP + "'\n"
+		dead := w.Hosts["n1"]
+		dead.Files["/data/"+confFile] += "listen_addresses = 'localhost,10.0.0.1," + sitesim.VirtualIP + "'\n"
 		w.powerOff("n1")
 		w.run(failover)
-		if dead.dss.cmAgent != runPrimary.double() {
-			t.Fatalf("the dead machine has the run mode %s", dead.dss.cmAgent)
+		if dead.DSS.CMAgent != runPrimary.double() {
+			t.Fatalf("the dead machine has the run mode %s", dead.DSS.CMAgent)
 		}
-		w.silent, dead.files["/app/bin/"+stopFile] = nil, "\n"
+		w.silent, dead.Files["/app/bin/"+stopFile] = nil, "\n"
 		w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Return(s, n) })
-		if !dead.runs || dead.dss.mode != string(runStandby) {
-			t.Errorf("n1 runs: %t, as %s; want a server of a standby cluster", dead.runs, dead.dss.mode)
+		if !dead.Runs || dead.DSS.Mode != string(runStandby) {
+			t.Errorf("n1 runs: %t, as %s; want a server of a standby cluster", dead.Runs, dead.DSS.Mode)
 		}
 	})
 }
@@ -40,8 +42,8 @@ func TestDualReturnOfADeadPrimary(t *testing.T) {
 func TestDualDoesNotWaitForCM(t *testing.T) {
 	t.Parallel()
 	w := newDual(t, gssdr.Stream, true)
-	if w.run(start); w.waited == 0 || w.waited > time.Minute {
-		t.Errorf("cm_ctl has waited for %v, want a few seconds", w.waited)
+	if w.run(start); w.Waited == 0 || w.Waited > time.Minute {
+		t.Errorf("cm_ctl has waited for %v, want a few seconds", w.Waited)
 	}
 }
 
@@ -50,7 +52,7 @@ func TestDualDoesNotWaitForCM(t *testing.T) {
 func TestDualDisconnected(t *testing.T) {
 	onKinds(t, []siteKind{{gssdr.Stream, true}}, func(t *testing.T, w *fake) {
 		w.powerOff("n1", "n2", "n3")
-		w.replicate()
+		w.Replicate()
 		_, south := w.sites()
 		st, err := south.Look(t.Context())
 		if err != nil || st.Members[0].State != stateDisconnected || len(st.Open) != 1 {
@@ -63,7 +65,7 @@ func TestDualDisconnected(t *testing.T) {
 func TestDualNodeWithoutACMServer(t *testing.T) {
 	t.Parallel()
 	w := newDual(t, gssdr.Stream, true)
-	w.hosts["n2"].dss.cmServer, w.hosts["s2"].dss.cmServer = "", ""
+	w.Hosts["n2"].DSS.CMServer, w.Hosts["s2"].DSS.CMServer = "", ""
 	w.run(start)
 	w.run(switchover)
 	w.wantPrimaryIn("south", "after a switchover")
@@ -74,8 +76,8 @@ func TestDualModeHasNoQuotes(t *testing.T) {
 	t.Parallel()
 	w := newDual(t, gssdr.Dorado, true)
 	w.run(start)
-	for name, h := range w.hosts {
-		if text := h.files["/data/"+confFile]; !strings.Contains(text, "ss_disaster_mode = dorado\n") {
+	for name, h := range w.Hosts {
+		if text := h.Files["/data/"+confFile]; !strings.Contains(text, "ss_disaster_mode = dorado\n") {
 			t.Errorf("%s has:\n%s", name, text)
 		}
 	}
@@ -86,9 +88,9 @@ func TestDualModeHasNoQuotes(t *testing.T) {
 func TestDualPrimaryReplacesRules(t *testing.T) {
 	t.Parallel()
 	w, sent := newDual(t, gssdr.Stream, true), false
-	w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
-		if file := "/data/" + hbaFile; h == w.hosts["n2"] && !sent && slices.Contains(args, replaceFile) && args[4] == file {
-			h.files[file], sent = w.hosts["n1"].files[file], true
+	w.before = func(h *sitesim.Host, args []string) (plan.Result, bool) {
+		if file := "/data/" + hbaFile; h == w.Hosts["n2"] && !sent && slices.Contains(args, scripts.ReplaceFile) && args[4] == file {
+			h.Files[file], sent = w.Hosts["n1"].Files[file], true
 		}
 		return plan.Result{}, false
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/format/plaintext"
 	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // A cluster managed by CM is stopped and started as a whole. CM reads the cluster's role from three
@@ -181,10 +182,6 @@ func (s streaming) handOverToCM() plan.Step {
 		}}
 }
 
-// readResources prints CM's resource file, if the node has one.
-const readResources = `file=$(cm_ctl view -N | sed -n 's/^cmDataPath *://p' | head -n 1)/cm_agent/cm_resource.json
-[ ! -e "$file" ] || cat -- "$file"`
-
 // dropVirtualIPs removes CM's virtual IP addresses from a server's listen_addresses. CM adds them on
 // the primary, and they remain if its machine fails. gs_ctl then cannot start the server.
 func (s streaming) dropVirtualIPs(ctx context.Context, n *Node) error {
@@ -196,7 +193,7 @@ func (s streaming) dropVirtualIPs(ctx context.Context, n *Node) error {
 	if err != nil || listens == nil {
 		return err
 	}
-	r, err := s.shell(ctx, n, nil, readResources)
+	r, err := s.shell(ctx, n, nil, scripts.ReadResources)
 	if err != nil || len(r.Stdout) == 0 {
 		return err
 	}

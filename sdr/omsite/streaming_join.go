@@ -10,14 +10,12 @@ import (
 
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // receiveTimeout is how many seconds a build waits for data from the source server. gs_sdr passes
 // the same value to gs_ctl.
 const receiveTimeout = "7200"
-
-// buildCascade tries an incremental build and falls back to a full one.
-const buildCascade = `gs_ctl build -b incremental "$@" || gs_ctl build -b standby_full "$@"`
 
 // join makes this site a copy of the other.
 func (s streaming) join(other sdr.Site) []plan.Step {
@@ -71,7 +69,7 @@ func (s streaming) join(other sdr.Site) []plan.Step {
 					if err != nil || n == first {
 						return err
 					}
-					return s.replace(ctx, n, other, report, "sh", "-c", buildCascade, "sh",
+					return s.replace(ctx, n, other, report, "sh", "-c", scripts.BuildCascade, "sh",
 						"-D", n.Dir, "-M", modeCascade, "-r", receiveTimeout)
 				},
 			}},

@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // secureDir is the directory from which another cluster's main standby can fetch files.
@@ -123,10 +124,6 @@ func (s streaming) fetchKeys(other sdr.Site) plan.Step {
 	return step // no postcondition: the presence of keys does not prove that they match the other site's
 }
 
-// passPassword reads a password from standard input and runs a program with the password as the
-// last argument.
-const passPassword = `IFS= read -r password; exec "$@" -P "$password"`
-
 // copySecureFiles fetches the keys from a server of the other site. The password is passed to a
 // shell on standard input, and appears only in the arguments of gs_ctl.
 func (s streaming) copySecureFiles(ctx context.Context) error {
@@ -141,7 +138,7 @@ func (s streaming) copySecureFiles(ctx context.Context) error {
 	n, dir := s.nodes()[0], path.Join(s.nodes()[0].Dir, secureDir)
 	for _, p := range pair.Remote.Nodes {
 		channel := fmt.Sprintf("localhost=%s localport=%d remotehost=%s remoteport=%d", n.Address, s.c.Port+1, p.DataIP, pair.Remote.Port+1)
-		if _, err = s.must(ctx, n, []byte(l.Password()+"\n"), "sh", "-euc", passPassword, "sh",
+		if _, err = s.must(ctx, n, []byte(l.Password()+"\n"), "sh", "-euc", scripts.PassPassword, "sh",
 			"gs_ctl", "build", "-D", n.Dir, "-M", modeStandby, "-b", "copy_secure_files", "-U", l.Name, "-C", channel); err == nil {
 			break
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // streaming implements [procedures] for two clusters in which each server has its own data, as with
@@ -141,8 +142,8 @@ func (s streaming) settle() []plan.Step {
 					return "the slots " + strings.Join(slots, ", ") + " still exist", err
 				}
 				for _, name := range append(s.maintenanceFiles(n), path.Join(n.Dir, secureDir)) {
-					r, err := s.shell(ctx, n, nil, isMissing, name)
-					if err != nil || r.Exit == notThere {
+					r, err := s.shell(ctx, n, nil, scripts.IsMissing, name)
+					if err != nil || r.Exit == scripts.NotThere {
 						return name + " still exists", err
 					}
 				}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/sdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
 // A server keeps a tablespace in the directory PG_9.2_<catalog version>_<pgxc_node_name>, and OM derives
@@ -17,13 +18,7 @@ import (
 // leaves relative tablespaces in a directory that the server does not use, and an incremental build
 // deletes the target's files. Both report success.
 
-const (
-	nodeNameParameter = "pgxc_node_name"
-	// anyTablespace prints something if the data directory $1 has a tablespace.
-	anyTablespace = `[ ! -d "$1/pg_tblspc" ] || ls -A "$1/pg_tblspc"`
-	// listTablespaces prints the directories of relative tablespaces below $1 that are not empty.
-	listTablespaces = `for d in "$1"/pg_location/*/PG_* "$1"/pg_location/*/*/PG_*; do [ ! -d "$d" ] || [ -z "$(ls -A "$d")" ] || echo "$d"; done`
-)
+const nodeNameParameter = "pgxc_node_name"
 
 // takeNodeName gives a server the node name of the other site's primary, if there are tablespaces. The
 // name belongs to the copied data, so it is not restored when the relation ends.
@@ -36,7 +31,7 @@ func (s streaming) takeNodeName(ctx context.Context, n *Node, other sdr.Site) er
 	if err != nil {
 		return err
 	}
-	r, err := source.shell(ctx, primary, nil, anyTablespace, primary.Dir)
+	r, err := source.shell(ctx, primary, nil, scripts.AnyTablespace, primary.Dir)
 	if err != nil || len(r.Stdout) == 0 {
 		return err
 	}
@@ -58,7 +53,7 @@ func (s streaming) takeNodeName(ctx context.Context, n *Node, other sdr.Site) er
 
 // checkTablespaces returns an error if a build has left a tablespace under another node name.
 func (s streaming) checkTablespaces(ctx context.Context, n *Node) error {
-	r, err := s.shell(ctx, n, nil, listTablespaces, n.Dir)
+	r, err := s.shell(ctx, n, nil, scripts.ListTablespaces, n.Dir)
 	if err != nil || len(r.Stdout) == 0 {
 		return err
 	}

@@ -9,24 +9,25 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/sdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/sitesim"
 )
 
 func TestSwitchoverByGsSdrIsFollowed(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
-	w.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
+	w.AddCM()
 	w.run(start)
 	// The tool changes the servers and its own files, but not this package's records.
 	isRecord := func(name, _ string) bool { return strings.Contains(name, recordDir) }
-	records := map[*fakeHost]map[string]string{}
-	for _, h := range w.hosts {
-		records[h] = maps.Clone(h.files)
+	records := map[*sitesim.Host]map[string]string{}
+	for _, h := range w.Hosts {
+		records[h] = maps.Clone(h.Files)
 		maps.DeleteFunc(records[h], func(name, text string) bool { return !isRecord(name, text) })
 	}
 	w.run(switchover)
 	for h, files := range records {
-		maps.DeleteFunc(h.files, isRecord)
-		maps.Copy(h.files, files)
+		maps.DeleteFunc(h.Files, isRecord)
+		maps.Copy(h.Files, files)
 	}
 
 	hasRoles := func(ofNorth, ofSouth sdr.Role) {

@@ -48,12 +48,16 @@ func arrows() []layout.Arrow {
 		{Package: "dss/volume", May: append([]string{"internal/host/wait"}, leaves...)},
 		{Package: "dss", May: []string{"ha/opengauss/release", internal}},
 		{Package: "dss/dssapi", May: []string{"dss", internal}},
+		{Package: "dss/dsstest", May: []string{"dss", "ha/opengauss/release", "internal/clib/dsscall"}},
 		{Package: "plan", May: []string{internal}},
 		{Package: "plan/sshexec", May: []string{"plan", "golang.org/x/crypto/ssh/..."}},
 		{Package: "sdr", May: []string{"ha/wal", "plan", internal}},
 		{Package: "sdr/gssdr", May: []string{"replconn", "ha/opengauss/conf", internal}},
 		{Package: "sdr/hasite", May: []string{"sdr", "plan", "ha", "ha/dcs", "ha/wal", "internal/message/frozen", "internal/host/wait", "internal/network/logintrial"}},
-		{Package: "sdr/omsite", May: []string{"sdr", "sdr/gssdr", "plan", "dss", "replconn", "ha/wal", "ha/opengauss/conf", internal}},
+		{Package: "sdr/omsite", May: []string{"sdr", "sdr/gssdr", "sdr/omsite/internal/scripts", "plan", "dss", "replconn", "ha/wal", "ha/opengauss/conf", internal}},
+		{Package: "sdr/omsite/internal/scripts"},
+		{Package: "sdr/omsite/internal/sitesim", May: []string{"sdr/gssdr", "sdr/omsite/internal/scripts", "plan", "dss", "ha/wal", "ha/opengauss/conf", internal}},
+		{Package: "sdr/omsite/omsitetest", May: []string{"sdr/gssdr", "sdr/omsite", "sdr/omsite/internal/sitesim", "plan"}},
 		{Package: "respool", May: []string{"plan", "dss", "dms", "replconn", "ha/opengauss/conf", "ha/opengauss/release", "internal/message/problem", "internal/message/spell", "internal/version"}},
 		{Package: "ha/dcs"},
 		{Package: "ha/dcs/memory", May: []string{"ha/dcs", internal}},
@@ -148,7 +152,7 @@ func free() []string { return []string{"cmd", "examples", "internal", "operator"
 // databases and stores.
 func values() []string {
 	return []string{
-		"replconn", "dcf", "dms", "dss", "dss/volume", "plan", "respool", "sdr", "sdr/gssdr", "sdr/omsite",
+		"replconn", "dcf", "dms", "dss", "dss/volume", "plan", "respool", "sdr", "sdr/gssdr", "sdr/omsite", "sdr/omsite/internal/scripts",
 		"ha/dcs", "ha/wal", "ha/route", "ha/topology", "ha/guard", "ha/watchdog", "ha/opengauss/conf", "ha/opengauss/release",
 	}
 }

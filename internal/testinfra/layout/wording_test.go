@@ -56,7 +56,8 @@ const Poll = "needs a copy"
 func TestNoCodeDependsOnWording(t *testing.T) {
 	files, _ := tree(t)
 	shipped := slices.DeleteFunc(slices.Clone(files), func(f *layout.File) bool {
-		return f.IsTest() || f.Dir() == "ha/hatest" || strings.HasPrefix(f.Path, "internal/testinfra/") || strings.HasPrefix(f.Path, "test/")
+		simulates := f.Dir() == "ha/hatest" || f.Dir() == "sdr/omsite/internal/sitesim"
+		return f.IsTest() || simulates || strings.HasPrefix(f.Path, "internal/testinfra/") || strings.HasPrefix(f.Path, "test/")
 	})
 	rule := layout.Wording{
 		Module: module, Frozen: "internal/message/frozen",
