@@ -10,8 +10,8 @@
 //     runs a script. All three check the rules of package ha after every event. A failing random
 //     run is minimized and traced; see [Explain].
 //   - [TestDCS] and [TestEngine] are conformance suites for stores and engines.
-//   - [Servers] simulates database servers in real time, for running real nodes
-//     without a database.
+//   - [Servers] simulates database servers, for running real nodes without a database: with
+//     streaming replication, as a DCF group, or on shared storage. It works inside testing/synctest.
 //
 // [Rules] lists the checked rules with the codes that identify them in errors, and [RuleOf] returns
 // the rule that an error refers to. In summary:

@@ -20,12 +20,16 @@ func (v *Server) Observe(ctx context.Context) (ha.Observation, error) {
 	}
 	v.set.mu.Lock()
 	defer v.set.mu.Unlock()
+	return v.observeLocked(), nil
+}
+
+func (v *Server) observeLocked() ha.Observation {
 	o := ha.Observation{
 		Data: v.data, Running: v.running, Answers: v.running && !v.frozen, Clean: v.clean && !v.running,
 		SystemID: v.systemID, Timeline: v.timeline, PendingRestart: v.pending, Upstream: v.upstream.Member, Address: v.upstream.Address,
 	}
 	if v.data != ha.DataPresent {
-		return o, nil
+		return o
 	}
 	o.Role = ha.RolePrimary
 	o.LSN = v.lsn()
@@ -42,7 +46,7 @@ func (v *Server) Observe(ctx context.Context) (ha.Observation, error) {
 		o.Writable, o.Sync = !v.frozen, v.sync
 		o.Receivers = v.receiversLocked()
 	}
-	return o, nil
+	return o
 }
 
 func (v *Server) receiversLocked() []ha.Receiver {
@@ -61,6 +65,9 @@ func (v *Server) receiversLocked() []ha.Receiver {
 	return out
 }
 
+// opStop is the only operation that succeeds on a host without power.
+const opStop = "stop"
+
 // do applies one change to the server while holding the lock, unless ctx is done.
 func (v *Server) do(ctx context.Context, op string, f func() error) error {
 	if err := ctx.Err(); err != nil {
@@ -68,6 +75,9 @@ func (v *Server) do(ctx context.Context, op string, f func() error) error {
 	}
 	v.set.mu.Lock()
 	defer v.set.mu.Unlock()
+	if v.off && op != opStop {
+		return fmt.Errorf("hatest: %s %s: %w", op, v.name, errServerOff)
+	}
 	if err := f(); err != nil {
 		return fmt.Errorf("hatest: %s %s: %w", op, v.name, err)
 	}
@@ -127,7 +137,7 @@ func (v *Server) Start(ctx context.Context, spec ha.StartSpec) error {
 
 // Stop implements ha.Engine. A frozen server is stopped by StopKill only.
 func (v *Server) Stop(ctx context.Context, how ha.StopMode) error {
-	return v.do(ctx, "stop", func() error {
+	return v.do(ctx, opStop, func() error {
 		if !v.running {
 			return nil
 		}

@@ -7,20 +7,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/gausskit/gausskit/ha"
 )
 
 // Servers is a set of simulated, in-process database servers that replicate to each other
-// instantly. It lets real nodes run in real time without a database: in examples, in tests of
-// programs that embed ha, and on machines with no server installed. Clusters that follow each other
-// can share a set if all their member names differ. For faults in virtual time, use [Cluster].
+// instantly. It lets real nodes run without a database, in real time or inside testing/synctest: in
+// examples, and in tests of programs that embed ha. [NewServers] returns servers with streaming
+// replication, [NewGroup] a DCF group, and [NewPool] servers on shared storage. For random faults,
+// use [Cluster].
 //
 // Replication delay, disk faults and SQL are not modeled. A WAL entry is a string. Commits are
 // acknowledged as on a real server, including synchronous sets.
 type Servers struct {
-	mu struct {
+	mode serverMode // nil with streaming replication
+	mu   struct {
 		sync.Mutex
 		changed chan struct{} // closed and replaced at every change
 		byName  map[ha.MemberID]*Server
@@ -28,7 +31,18 @@ type Servers struct {
 	}
 }
 
-// NewServers returns an empty set.
+// serverMode is the part of a set in which the database chooses its primary. The set's mutex guards its state.
+type serverMode interface {
+	// configure sets the arbitration, and the engine if the server is a member. It needs no lock.
+	configure(*Server, *ha.Config)
+	// settleLocked lets the servers react to a change.
+	settleLocked()
+	// blockedLocked reports whether the primary's commits wait.
+	blockedLocked() bool
+}
+
+// NewServers returns an empty set with streaming replication. Clusters that follow each other can
+// share a set if all their member names differ.
 func NewServers() *Servers {
 	s := &Servers{}
 	s.mu.changed = make(chan struct{})
@@ -37,7 +51,7 @@ func NewServers() *Servers {
 }
 
 // Server is one simulated server and its data directory. It implements [ha.Engine] and the optional
-// interfaces named in its method comments.
+// interfaces named in its method comments. For a group or a pool, take the engine from [Server.Config].
 type Server struct {
 	*serverState
 	holds bool // whether this engine has claimed the server; guarded by set.mu
@@ -51,6 +65,7 @@ type serverState struct {
 	// All fields below are guarded by set.mu.
 	data     ha.DataState
 	systemID string
+	off      bool // the host has no power
 	running  bool
 	frozen   bool
 	standby  bool // the data directory is that of a standby
@@ -89,6 +104,16 @@ func (s *Servers) Server(name ha.MemberID) *Server {
 	return v
 }
 
+// distinct returns the named servers, each once.
+func (s *Servers) distinct(names []ha.MemberID) (all []*Server) {
+	for i, name := range names {
+		if !slices.Contains(names[:i], name) {
+			all = append(all, s.Server(name))
+		}
+	}
+	return all
+}
+
 // Twin returns a second engine for the same server and data. Use it to simulate a second manager on
 // the same machine.
 func (v *Server) Twin() *Server { return &Server{serverState: v.serverState} }
@@ -119,6 +144,9 @@ func (v *Server) Wipe() {
 // changedLocked sends new WAL to all standbys and wakes the goroutines that are waiting for a
 // change.
 func (s *Servers) changedLocked() {
+	if s.mode != nil {
+		s.mode.settleLocked()
+	}
 	for again := true; again; { // repeat until the WAL has reached all cascade standbys
 		again = false
 		for _, v := range s.mu.byName {
@@ -185,6 +213,23 @@ func (v *Server) beginLocked(timeline uint32) {
 
 func (v *Server) lsn() ha.LSN { return ha.LSN(0x1000000 + rowSize*len(v.log)) }
 
+func (v *Server) responds() bool { return v.running && !v.frozen }
+
+// joinLocked starts a server whose role the database chooses.
+func (v *Server) joinLocked() error {
+	if v.data != ha.DataPresent {
+		return errServerNoData
+	}
+	if !v.running {
+		v.running = true
+		v.standby = true
+		v.clean = false
+		v.unserved = false
+		v.pending = false
+	}
+	return nil
+}
+
 // writable reports whether a commit could be acknowledged.
 func (v *Server) writable() bool { return v.running && !v.standby && !v.frozen }
 
@@ -193,7 +238,8 @@ func (v *Server) writable() bool { return v.running && !v.standby && !v.frozen }
 var ErrServerGone = errors.New("hatest: server closed the connection unexpectedly")
 
 // Write writes a row and returns once it is acknowledged: immediately with asynchronous
-// replication, and otherwise when enough synchronous standbys have it.
+// replication, and otherwise when enough synchronous standbys have it. In a pool, it waits for a
+// pending reform.
 func (v *Server) Write(ctx context.Context, row string) error {
 	s := v.set
 	s.mu.Lock()
@@ -228,6 +274,9 @@ func (v *Server) Write(ctx context.Context, row string) error {
 
 // ackedLocked reports whether enough standbys have received the first n WAL entries.
 func (v *Server) ackedLocked(n int) bool {
+	if mode := v.set.mode; mode != nil {
+		return !mode.blockedLocked()
+	}
 	have := 0
 	for _, m := range v.sync.Members {
 		if o := v.set.mu.byName[m]; o != nil && v.set.streamLocked(o) == v && len(o.log) >= n {
@@ -254,11 +303,16 @@ func (v *Server) Rows() []string {
 func (v *Server) Kill() {
 	v.set.mu.Lock()
 	defer v.set.mu.Unlock()
+	v.exitLocked()
+	v.set.changedLocked()
+}
+
+// exitLocked ends the server's process without a checkpoint.
+func (v *Server) exitLocked() {
 	if v.running {
 		v.running = false
 		v.frozen = false
 		v.clean = false
-		v.set.changedLocked()
 		v.pokeLocked()
 	}
 }
