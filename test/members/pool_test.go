@@ -103,9 +103,7 @@ func TestRealSharedStorage(t *testing.T) {
 	}
 	p.Start(p.Hosts...)
 	primary := p.healthy()
-	p.Expect(primary, 0, "CREATE ROLE", "sql", "CREATE USER app PASSWORD 'Of_the_app1'")
-	p.Expect(primary, 0, "CREATE DATABASE", "sql", "CREATE DATABASE orders OWNER app")
-	p.Expect(primary, 0, "GRANT", "sql", "-d", "orders", "GRANT ALL ON SCHEMA public TO app")
+	p.createApplication(primary)
 	p.checkDiscovery(primary)
 	var err error
 	p.app, err = gausspgx.ParseConfig(fixture.AppURL("Of_the_app1", 1, p.Hosts...))
@@ -128,6 +126,13 @@ func TestRealSharedStorage(t *testing.T) {
 	p.Expect(primary, 0, primary.Name+" passed", "verify")
 	w.Stop()
 	p.findDamage(primary)
+}
+
+// createApplication creates the role app and its database.
+func (p *pool) createApplication(primary *host) {
+	p.Expect(primary, 0, "CREATE ROLE", "sql", "CREATE USER app PASSWORD 'Of_the_app1'")
+	p.Expect(primary, 0, "CREATE DATABASE", "sql", "CREATE DATABASE orders OWNER app")
+	p.Expect(primary, 0, "GRANT", "sql", "-d", "orders", "GRANT ALL ON SCHEMA public TO app")
 }
 
 // checkDiscovery runs "gausskit discover" with each of the two rights that the manual describes.

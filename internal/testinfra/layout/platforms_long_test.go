@@ -41,6 +41,13 @@ func TestLibraryCompilesOnOtherPlatforms(t *testing.T) {
 	}
 }
 
+func TestControlPlaneCompilesForWindows(t *testing.T) {
+	found, err := layout.TypeErrors(t.Context(), root+"/test", "windows", []string{"controlplane"})
+	if err != nil || len(found) > 0 {
+		t.Errorf("type errors of test/controlplane = %v, %v; want none", found, err)
+	}
+}
+
 func TestTypeErrorsChecksDependencies(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
