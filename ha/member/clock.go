@@ -81,24 +81,6 @@ func servesOtherHosts(s *ha.MemberStatus) bool {
 	return s.Peer != "" && err == nil && (local(server) || !local(manager.Hostname()))
 }
 
-// compareClocks compares the clocks once, for a command that runs outside the manager.
-func (c *Config) compareClocks(ctx context.Context) clocks.Verdict {
-	source, err := c.clockSource()
-	if err != nil {
-		return clocks.Verdict{} // the connection to the store reports the same error
-	}
-	defer source.transport.CloseIdleConnections()
-	var status ha.ClusterStatus
-	if source.nodes == nil {
-		brief, cancel := context.WithTimeout(ctx, 3*time.Second)
-		defer cancel()
-		status, err = c.statusReader().read(brief)
-	}
-	watch := clocks.NewWatch(string(c.Name))
-	watch.Compare(ctx, source.transport, source.peers(nil, status.Members), err == nil)
-	return watch.Verdict()
-}
-
 // clockWatch keeps the verdict on this host's clock current, and raises an alarm while any host's clock differs.
 type clockWatch struct {
 	watch  *clocks.Watch
@@ -128,10 +110,10 @@ func (p clockWatch) run(ctx context.Context) {
 		p.node.Warn(alarmClockSkew, clocks.Describe(outliers))
 		if v := p.watch.Verdict(); v.Contradicted() && !suspended {
 			suspended = true
-			p.log.Warn("suspending schedules, expiry and the renewal of the certificate", zap.Stringer("reason", v))
+			p.log.Warn("suspending scheduled switchovers, the end of pauses and the renewal of the certificate", zap.Stringer("reason", v))
 		} else if v.MayExpire() && suspended {
 			suspended = false
-			p.log.Info("resuming schedules, expiry and the renewal of the certificate")
+			p.log.Info("resuming scheduled switchovers, the end of pauses and the renewal of the certificate")
 		}
 	}
 }
