@@ -58,7 +58,7 @@ func TestPrimaryBootsWithAWrongClock(t *testing.T) {
 	n.Restart(wrong)
 	n.AwaitOutput(other, 0, "the clock of "+wrong.Name+" is 270 days ahead of the other hosts' clocks", "status")
 	n.Await("the host to distrust its clock", func() error {
-		if !strings.Contains(n.ReadFile(wrong.Log), "suspending schedules") {
+		if !strings.Contains(n.ReadFile(wrong.Log), "suspending scheduled switchovers") {
 			return os.ErrNotExist
 		}
 		return nil
