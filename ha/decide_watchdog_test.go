@@ -252,6 +252,7 @@ func TestStandbyForgetsAFailureToArmAnOptionalWatchdog(t *testing.T) {
 			t.Fatal(err)
 		}
 		l.settled(2)
+		l.pass(time.Millisecond) // the disarming ends in the same instant
 		if s := l.nodes[first].Status(); s.State != ha.StateStandby || s.Problem != "" {
 			t.Errorf("the former primary is %v with the problem %q, want a standby without one", s.State, s.Problem)
 		}
