@@ -44,6 +44,9 @@ func TestSystemdAcceptsTheUnits(t *testing.T) {
 	}
 	args := []string{"verify", "--man=no"}
 	for _, unit := range units {
+		if filepath.Ext(unit.Name()) != ".service" {
+			continue
+		}
 		path := filepath.Join(t.TempDir(), unit.Name())
 		// systemd requires the program to exist.
 		if err := os.WriteFile(path, []byte(strings.ReplaceAll(readUnit(t, unit.Name()), installedProgram, "/bin/sh")), 0o644); err != nil {
