@@ -282,7 +282,7 @@ type Server struct {
 	// of openGauss. It replaces programs once `gausskit upgrade` has given the data that version. Default:
 	// $GAUSSKIT_UPGRADE_PROGRAMS, or for PostgreSQL detected automatically unless programs is set.
 	UpgradePrograms string `json:"upgradePrograms,omitempty" yaml:"upgradePrograms,omitempty"`
-	// Release is the release of openGauss, such as 5.0.0, on which a distribution like MogDB, Vastbase or PanWeiDB is
+	// Release is the release of openGauss, in the form X.Y.Z, on which a distribution like MogDB, Vastbase or PanWeiDB is
 	// based. It applies only to programs that report an unknown release. Default: such programs are refused.
 	Release string `json:"release,omitempty" yaml:"release,omitempty"`
 	// RunDir is the directory for the server's log, its Unix socket, copies in progress and the manager's
