@@ -88,7 +88,6 @@ func TestAcceptedOutageDoesNotCoverTheNextOne(t *testing.T) {
 func TestAcceptanceIsRefused(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.nodes[l.healthy(1, withSettings(ha.Settings{}, ha.Durability{K: 1}))].Warn(ha.AlarmDiskLow, "low")
-		l.pass(2 * time.Minute) // until then, a new cluster has only a warning
 		l.blockedWithin(10*time.Second, "0 of 1")
 		for _, c := range [][3]string{{"writes-blocked", "", "why"}, {"disk-low", "", " "}, {"disk-low", "m2", "why"}, {"disk-full", "", "why"}} {
 			if _, err := l.admin.AcceptAlarm(l.Context(), ha.AlarmCode(c[0]), ha.MemberID(c[1]), c[2]); !errors.Is(err, ha.ErrRefused) {

@@ -131,7 +131,6 @@ func TestAlarmEndsWithItsCause(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var current atomic.Pointer[func(*ha.Observation)]
 		l.healthy(2, withSettings(ha.Settings{}, ha.Durability{K: 1}), func(c *ha.Config) { c.Engine = alteredEngine{l.engines[c.Name], &current} })
-		l.pass(10 * time.Second) // the primary observes its first standby
 		missing := func(o *ha.Observation) { o.Receivers, o.WaitingCommit = nil, "4711" }
 		late := func(o *ha.Observation) {
 			o.WaitingCommit = "4711"
@@ -153,7 +152,6 @@ func TestAlarmEndsWithItsCause(t *testing.T) {
 func TestSingleSynchronousMemberIsBlocked(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(1, withSettings(ha.Settings{}, ha.Durability{K: 1, Quorum: true}))
-		l.pass(2 * time.Minute) // until then, a new cluster has only a warning
 		l.blockedWithin(10*time.Second, "add a member, or allow commits without a standby: gausskit edit-config --set durability.degrade=5s")
 		if err := l.admin.SetConfig(l.Context(), func(s *ha.Settings) { s.Durability.Degrade = 5 * time.Second }); err != nil {
 			t.Fatal(err)

@@ -23,8 +23,6 @@ const (
 	blockedAfter = 3 * time.Second
 	// plannedGrace is how long a planned interruption of writes may last before its alarm is critical.
 	plannedGrace = 15 * time.Second
-	// firstCopyGrace is how long a new database may wait for its first standbys before that alarm is critical.
-	firstCopyGrace = 2 * time.Minute
 	// maxObserveInterval is the longest interval between two observations of a primary,
 	// so that a long heartbeat does not delay the alarm.
 	maxObserveInterval = 5 * time.Second
@@ -103,17 +101,8 @@ func (cm *commitMonitor) check() {
 	}
 	for _, w := range [...]Warning{blocked, noPrimary} {
 		w.Transient = w.Transient && !cm.reached(cm.blockedSince().Add(plannedGrace))
-		w.Transient = w.Transient || (w.ProblemCode == cause.AwaitsStandbys && cm.awaitsFirstCopies())
 		cm.warnings.warnSince(w, cm.blockedSince())
 	}
-}
-
-// awaitsFirstCopies reports whether the database is new, and its first standbys are not overdue.
-func (cm *commitMonitor) awaitsFirstCopies() bool {
-	c := cm.c
-	isNew := c.Reign.Term == 1 && !c.Identity.Used && !cm.Replicated
-	failed := c.has(func(m *Member) bool { return !m.Alive() || m.Status.Problem != "" })
-	return isNew && !failed && time.Duration(cm.in.View.Wall-c.Reign.Wall) < firstCopyGrace
 }
 
 // handsOver reports whether the term has ended as planned, or has begun that way and is not over.
