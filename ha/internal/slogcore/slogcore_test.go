@@ -28,10 +28,10 @@ func TestLevelsAndFieldsReachTheHandler(t *testing.T) {
 	log.Debug("hidden")
 	log.Info("a", zap.Int("term", 2), zap.Duration("after", time.Second), zap.Stringer("month", time.May), zap.Error(nil))
 	log.Named("etcd").Warn("b", zap.Strings("parts", []string{"x", "y"}), zap.Namespace("group"), zap.Bool("inside", true))
-	log.Error("c", zap.Error(errors.New("refused")))
+	log.Error("failed", zap.Error(errors.New("refused")))
 	want := `level=INFO msg=a member=m1 term=2 after=1s month=May
 level=WARN msg=b logger=etcd member=m1 parts="[x y]" group.inside=true
-level=ERROR msg=c member=m1 error=refused
+level=ERROR msg=failed member=m1 error=refused
 `
 	if out.String() != want {
 		t.Errorf("the log is\n%swant\n%s", &out, want)

@@ -21,9 +21,10 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
+const orders keys = "orders"
+
 const (
-	orders   keys = "orders"
-	original      = "original"
+	original = "original"
 	// historyLength makes the records need more than one transaction.
 	historyLength = atOnce + 5
 )

@@ -17,7 +17,7 @@ func knownLongConditions() map[string]int {
 		"dss/volume":                           2,
 		"examples/failbench":                   1,
 		"ha/dcs/etcd":                          1,
-		"ha/hatest":                            93,
+		"ha/hatest":                            88,
 		"ha/member":                            1,
 		"ha/opengauss":                         11,
 		"ha/opengauss/conf":                    3,

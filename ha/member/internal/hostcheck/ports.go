@@ -25,7 +25,9 @@ type Listeners struct {
 func ReadListeners(uid int, dirs ...string) Listeners {
 	l := Listeners{uid: uint64(uid), dirs: dirs}
 	if proc, err := procfs.NewDefaultFS(); err == nil {
-		v4, _ := proc.NetTCP()  // then nothing is reported
+		//lint:ignore SA1019 one read of /proc is fast enough for a check, and needs no netlink library
+		v4, _ := proc.NetTCP() // then nothing is reported
+		//lint:ignore SA1019 as above
 		v6, _ := proc.NetTCP6() // absent without IPv6
 		l.sockets = slices.Concat(v4, v6)
 	}
