@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/posix"
 	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
@@ -42,7 +42,7 @@ func (h Host) CheckMovable() error {
 			return fmt.Errorf("cannot move %s aside, because %s is a mount point", m.What, m.From)
 		}
 		const writeAndSearch = 0o3
-		if err := syscall.Access(parent, writeAndSearch); err != nil {
+		if err := posix.Access(parent, writeAndSearch); err != nil {
 			return fmt.Errorf("cannot move %s aside, because the manager cannot create a directory in %s: %w", m.What, parent, err)
 		}
 	}
@@ -50,8 +50,8 @@ func (h Host) CheckMovable() error {
 }
 
 func device(info fs.FileInfo) string {
-	if st, ok := info.Sys().(*syscall.Stat_t); ok {
-		return fmt.Sprint(st.Dev)
+	if st, ok := posix.StatOf(info); ok {
+		return fmt.Sprint(st.Device)
 	}
 	return ""
 }

@@ -14,11 +14,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 const (
@@ -170,7 +170,7 @@ func (src Source) path(name string) string { return filepath.Join(src.DataDir, n
 
 // list returns no names for a directory that has been removed.
 func (src Source) list(dir string) listing {
-	f, err := os.OpenFile(src.path(dir), os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	f, err := posix.OpenDir(src.path(dir))
 	if err != nil {
 		return listing{}
 	}
@@ -191,7 +191,7 @@ func (src Source) denies(ctx context.Context, name string, info fs.FileInfo) boo
 		return false
 	}
 	if src.User == nil {
-		return errors.Is(syscall.Access(src.path(name), need), fs.ErrPermission)
+		return errors.Is(posix.Access(src.path(name), need), fs.ErrPermission)
 	}
 	const script = `[ ! -e "$0" ] || { [ -r "$0" ] && { [ ! -d "$0" ] || [ -x "$0" ]; }; }`
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)

@@ -33,6 +33,12 @@ func OpenNoFollow(path string, _ int, _ fs.FileMode) (*os.File, error) {
 	return nil, &fs.PathError{Op: "open", Path: path, Err: Require()}
 }
 
+// OpenDir is unsupported on this platform.
+func OpenDir(path string) (*os.File, error) { return OpenNoFollow(path, os.O_RDONLY, 0) }
+
+// Access is unsupported on this platform.
+func Access(string, uint32) error { return Require() }
+
 // Mkfifo is unsupported on this platform.
 func Mkfifo(string, fs.FileMode) error { return Require() }
 

@@ -30,6 +30,14 @@ func OpenNoFollow(path string, flag int, perm fs.FileMode) (*os.File, error) {
 	return os.OpenFile(path, flag|syscall.O_NOFOLLOW, perm)
 }
 
+// OpenDir opens a directory. Unlike [os.Open], it cannot block on a named pipe.
+func OpenDir(path string) (*os.File, error) {
+	return os.OpenFile(path, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+}
+
+// Access checks this process's permissions for a path, as access(2) does.
+func Access(path string, mode uint32) error { return syscall.Access(path, mode) }
+
 // Mkfifo creates a named pipe.
 func Mkfifo(path string, perm fs.FileMode) error { return syscall.Mkfifo(path, uint32(perm)) }
 
