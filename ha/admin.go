@@ -27,7 +27,15 @@ type Admin struct {
 	cluster string
 	actor   string
 	keys    Keys
-	policy  Policy // of the manager that created the Admin, if any
+	policy  *Policy // of the manager that created the Admin, if any; a pointer keeps Admin comparable
+}
+
+// electionPolicy returns nil if the policy is unknown.
+func (a *Admin) electionPolicy() Policy {
+	if a.policy == nil {
+		return nil
+	}
+	return *a.policy
 }
 
 // NewAdmin returns an Admin for a cluster. The actor argument names the person or program that makes
@@ -115,7 +123,7 @@ func (a *Admin) Status(ctx context.Context) (ClusterStatus, error) {
 		return ClusterStatus{}, err
 	}
 	space, _ := storewatch.Space(ctx, a.store)
-	return statusAt(a.cluster, c, time.Now(), a.policy).withSilent(a.silentMembers(ctx, c)).withWarnings(spaceWarnings(space)), nil
+	return statusAt(a.cluster, c, time.Now(), a.electionPolicy()).withSilent(a.silentMembers(ctx, c)).withWarnings(spaceWarnings(space)), nil
 }
 
 // Settings returns the cluster's settings as stored, without defaults. [ClusterStatus].Settings has
@@ -180,7 +188,7 @@ func (a *Admin) Plan(ctx context.Context, o Order) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	p := MakePlan(a.cluster, c, o, a.policy)
+	p := MakePlan(a.cluster, c, o, a.electionPolicy())
 	p.checkTime(time.Now())
 	return p, nil
 }
@@ -324,7 +332,7 @@ func (a *Admin) replan(ctx context.Context, order func(*Cluster) Order) (Answer,
 		if err != nil {
 			return Answer{}, err
 		}
-		answer, err := a.apply(ctx, MakePlan(a.cluster, c, order(c), a.policy))
+		answer, err := a.apply(ctx, MakePlan(a.cluster, c, order(c), a.electionPolicy()))
 		if !errors.Is(err, ErrPlanStale) || try == replans || ctx.Err() != nil {
 			return answer, err
 		}

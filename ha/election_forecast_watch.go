@@ -32,7 +32,7 @@ func (a *Admin) statuses(ctx context.Context, records <-chan *Cluster) <-chan Cl
 				}
 			case <-due:
 			}
-			s := statusAt(a.cluster, c, time.Now(), a.policy)
+			s := statusAt(a.cluster, c, time.Now(), a.electionPolicy())
 			if changed || (!reflect.DeepEqual(s.Failover, sent) && a.checkStore(ctx) == nil) {
 				sent = s.Failover
 				latest.Send(out, s)

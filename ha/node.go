@@ -210,7 +210,7 @@ func (n *Node) Done() <-chan struct{} { return n.done }
 // Admin returns an [Admin] for the manager's cluster. Its plans and forecasts use Config.Policy.
 func (n *Node) Admin() *Admin {
 	a := NewAdmin(n.cfg.Store, n.cfg.Cluster, string(n.cfg.Name))
-	a.policy = n.cfg.Policy
+	a.policy = new(n.cfg.Policy)
 	return a
 }
 
