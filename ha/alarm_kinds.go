@@ -77,6 +77,8 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmNoCandidate, severity: SeverityWarning},
 	{code: readiness.DetachBlocked, severity: SeverityWarning},
 	{code: readiness.PromotionBlocked, severity: SeverityWarning},
+	{code: readiness.FenceBlocked, severity: SeverityWarning},
+	{code: readiness.FenceDeviceFailing, severity: SeverityWarning},
 	{code: readiness.RejoinBlocked, severity: SeverityWarning},
 	{code: readiness.CopyBlocked, severity: SeverityWarning},
 	{code: readiness.HookUnusable, severity: SeverityWarning},

@@ -80,6 +80,9 @@ func (c *Cluster) afterPrimaryStops(o previewOptions) *Cluster {
 		if w, blocked := m.Status.Warnings.Get(readiness.PromotionBlocked); blocked && q.Kind != RequestFailover {
 			m.Status.Unfit = cmp.Or(m.Status.Unfit, w.Text)
 		}
+		if q.Kind != RequestFailover {
+			m.Status.Unfit = cmp.Or(m.Status.Unfit, c.fenceObstacle(m))
+		}
 	}
 	return &next
 }

@@ -23,6 +23,7 @@ type initCommand struct {
 	*program
 
 	file        member.InitOptions
+	fence       fenceFlags
 	secretsOnly bool
 }
 
@@ -64,6 +65,7 @@ func (p *initCommand) command() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
+	p.fence.register(f)
 	f.StringVar(&p.file.Name, "name", "", "this host's `member` (default: the one with an address of this host)")
 	f.TextVar(&p.file.Engine, "engine", member.PostgreSQL, "`type` of database server: postgresql or opengauss")
 	f.StringVar(&p.file.Timing, "timing", "default", "timing `profile`: fast, default, balanced or careful")
@@ -99,6 +101,9 @@ func (p *initCommand) initMember(path string, o member.InitOptions) (err error) 
 		if o.DataDir, err = filepath.Abs(o.DataDir); err != nil {
 			return err
 		}
+	}
+	if o.Fence, err = p.fence.section(); err != nil {
+		return usage(err)
 	}
 	cfg, err := member.Init(path, o)
 	switch {

@@ -86,6 +86,9 @@ type Config struct {
 	PublishPrimary bool `json:"publishPrimary,omitempty" yaml:"publishPrimary,omitempty"`
 	// Watchdog configures what stops the server if the manager hangs or is killed.
 	Watchdog Watchdog `json:"watchdog,omitzero" yaml:"watchdog,omitempty"`
+	// Fence names the devices with which a member powers off another member's host; see docs/start/fencing.md.
+	// It is the same on all members. Default: no devices.
+	Fence Fence `json:"fence,omitzero" yaml:"fence,omitempty"`
 	// HTTP configures the server for health checks, metrics, the API and the status page.
 	HTTP HTTP `json:"http,omitzero" yaml:"http,omitempty"`
 	// Log configures the manager's log.

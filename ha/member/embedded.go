@@ -175,8 +175,10 @@ func (k *checker) embedded(s *Store, key string) {
 // embeddedWarnings returns warnings about store settings that are valid but probably unintended.
 func (c *Config) embeddedWarnings() []*Problem {
 	var list []*Problem
-	if e := c.Store.Embedded; e != nil && len(e.Peers) == 2 {
-		list = append(list, c.origin.problem("store.embedded.peers", "with two peers the store stops when either host fails: add a third member or a witness"))
+	if e := c.Store.Embedded; e != nil && len(e.Peers) == 2 && !c.Fence.enabled() {
+		list = append(list, c.origin.problem("store.embedded.peers", "with two peers the store stops when either host fails: "+
+			"add a third member or a witness, or fence devices. Otherwise an operator must power the failed host off, "+
+			"and run gausskit store recover on the other"))
 	}
 	if c.Witness && (c.Address != "" || c.HTTP.Listen != "" || c.Tags != (ha.Tags{})) {
 		list = append(list, c.origin.problem("witness", "a witness runs no database and no HTTP server: only cluster, name, store and log have an effect"))

@@ -54,6 +54,9 @@ type InitOptions struct {
 	// then describes this host's server, in shadow mode. Empty fields get their values from the XML file,
 	// Engine is openGauss, and Members lists only the servers that have other names than OM gives them.
 	Adopt string
+	// Fence describes a device for each member's host. With it, two members fail over without a third host.
+	// The agent must be installed. The secrets are copied to the directory of the cluster's secrets.
+	Fence Fence
 }
 
 // Init writes a new member file, and returns its configuration. The secrets are in the directory
@@ -99,6 +102,9 @@ func Init(path string, o InitOptions) (Config, error) {
 		err = secrets.provideAll(&c)
 	}
 	if err == nil {
+		err = file.copyFenceSecrets()
+	}
+	if err == nil {
 		err = makeStateDir(filepath.Dir(filepath.Clean(c.DataDir)), as.Owner)
 	}
 	if err == nil {
@@ -133,6 +139,9 @@ func (o InitOptions) plan(secrets *secretsDir) (*initFile, error) {
 		err = f.planGroup()
 	case len(f.peers) >= 3: // with fewer, commits would wait whenever one member is missing
 		f.settings = []string{"durability: {k: 1, quorum: true}"}
+	}
+	if err == nil {
+		err = f.planFence()
 	}
 	return f, err
 }

@@ -74,6 +74,7 @@ func (f *initFile) text() string {
 		scalars(f.secrets.file(authorityName)), scalars(f.secrets.caFile()))
 	f.addReplication(&b)
 	f.addServer(&b)
+	f.addFence(&b)
 	b.add(true, "http:\n  clients:    # the status page and the API ask for this token\n    - {name: admin, token: %s}", f.secret("admin-token"))
 	b.add(f.TLS, "    - {name: monitor, token: %s, readOnly: true}", f.secret(monitorTokenName))
 	b.add(len(f.Members) == 0, "  listen: 127.0.0.1:8008")

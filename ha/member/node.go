@@ -33,9 +33,7 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 	cfg.NoInit = cfg.NoInit || c.Setup.Existing
 	cfg.EmbeddedStore = c.UsesEmbeddedStore()
 	cfg.Hook = hook(func() *Config { return c })
-	if len(c.Storage.Fence.Run) > 0 {
-		cfg.Fencer = fenceProgram{program: c.Storage.Fence, variables: c.about()}
-	}
+	cfg.Fencer = c.fencer(newFenceDevices(func() *Config { return c }))
 	if p, ok := writeProbe(c, e); ok {
 		cfg.Probes = []ha.Probe{p}
 	}

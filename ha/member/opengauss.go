@@ -91,6 +91,7 @@ func (c *Config) Check() error {
 	}
 	k := &checker{c: c}
 	k.contradictions()
+	k.fenceAgents()
 	if c.Engine == PostgreSQL {
 		k.postgresParameters()
 		return joined(k.list)

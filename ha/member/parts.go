@@ -63,6 +63,7 @@ func (m *Member) newParts(cfg *Config, store dcs.Store) []part {
 		&certificates{config: m.Config, clock: m.clocks.Verdict, server: server, asker: m.asker, node: m.node, log: log},
 		&diskWatch{config: m.Config, disks: m.disks, guard: guard, node: m.node},
 		failoverTrial{config: m.Config, engine: m.engine, node: m.node, inCharge: m.inCharge},
+		newFenceWatch(m.fencer, m.node),
 		streamWatch{name: cfg.Name, node: m.node},
 		archiveGapWatch{config: m.Config, node: m.node},
 		backupRecordCopier{name: cfg.Name, host: cfg.host(), node: m.node, log: log},

@@ -29,11 +29,7 @@ func (p *Program) run(ctx context.Context, usual time.Duration, user *command.Us
 	limit := cmp.Or(time.Duration(p.Limit), usual)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
 	defer cancel()
-	for _, name := range []string{"PATH", "HOME", "LANG", "TZ"} {
-		if value := os.Getenv(name); value != "" {
-			variables = append([]string{name + "=" + value}, variables...) // the given ones take precedence
-		}
-	}
+	variables = append(programEnvironment(), variables...) // the given ones take precedence
 	out, err := command.Cmd{Path: filepath.Clean(p.Run[0]), Args: p.Run[1:], Env: variables, User: user}.Run(ctx)
 	if err == nil {
 		return nil
@@ -47,6 +43,16 @@ func (p *Program) run(ctx context.Context, usual time.Duration, user *command.Us
 		err = fmt.Errorf("%w: %.*s", err, most, last)
 	}
 	return fmt.Errorf("%s: %w", p.Run[0], err)
+}
+
+// programEnvironment returns the variables that a program inherits from the manager.
+func programEnvironment() (variables []string) {
+	for _, name := range []string{"PATH", "HOME", "LANG", "TZ"} {
+		if value := os.Getenv(name); value != "" {
+			variables = append(variables, name+"="+value)
+		}
+	}
+	return variables
 }
 
 // about returns the environment variables that every program gets.

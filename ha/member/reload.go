@@ -129,6 +129,8 @@ func (c *Config) take(key string, next *Config) bool {
 		c.HTTP = next.HTTP
 	case section == "tls":
 		c.TLS = next.TLS
+	case section == "fence" && c.Fence.enabled() && next.Fence.enabled(): // the node learns at its start whether it has a device
+		c.Fence = next.Fence
 	case section == "disk":
 		c.Disk = next.Disk
 	case key == "setup.existing":

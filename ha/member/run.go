@@ -30,6 +30,7 @@ type Member struct {
 	store    closer
 	engine   Engine
 	watchdog Stopper // nil for none
+	fencer   *fenceDevices
 	node     *ha.Node
 	notifier *notifier
 	cfg      atomic.Pointer[Config]
@@ -136,6 +137,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 		return nil, err
 	}
 	m.watchdog = dog
+	m.fencer = newFenceDevices(m.Config)
 	if m.storeNode, err = launchStore(ctx, &cfg, m.log.Logger); err != nil {
 		return nil, err
 	}
@@ -167,6 +169,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.asker, _ = node.Pledges.(*asker)
 	m.address = node.ManagerAddress
 	node.Hook = hook(m.Config) // picks up reloads
+	node.Fencer = cfg.fencer(m.fencer)
 	checker := m.newDataChecker(store)
 	node.CheckData, node.CheckSource = checker.State, m.checkSource(store, checker)
 	m.copyServerLog()

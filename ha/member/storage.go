@@ -46,10 +46,10 @@ func (k *checker) storage() {
 }
 
 func (c *Config) storageWarnings() []*Problem {
-	if !c.Storage.PlainFiles || len(c.Storage.Fence.Run) > 0 {
+	if !c.Storage.PlainFiles || len(c.Storage.Fence.Run) > 0 || c.Fence.enabled() {
 		return nil
 	}
-	return []*Problem{c.origin.problem("storage.plainFiles", "without storage.fence, no member takes over when a host fails")}
+	return []*Problem{c.origin.problem("storage.plainFiles", "without fence.hosts or storage.fence, no member takes over when a host fails")}
 }
 
 var errSharedFiles = errors.New("not used with shared storage, where the manager does not create, copy or configure the database")

@@ -68,6 +68,7 @@ func (c *Config) secrets() map[string]Secret {
 	if e := c.Store.Embedded; e != nil {
 		all["store.embedded.secret"], all["store.embedded.acceptedSecret"] = e.Secret, e.AcceptedSecret
 	}
+	c.Fence.addSecrets(all)
 	c.BackupRepository.S3.addSecrets(all, repositoryKey)
 	c.Setup.Restore.Repository.S3.addSecrets(all, sourceKey)
 	for i, r := range c.HTTP.Clients {
@@ -122,6 +123,7 @@ func (k *checker) databaseMember() {
 	k.engine()
 	k.clusterTLS()
 	k.storage()
+	k.fence()
 	k.setup()
 	k.restore()
 	k.backupRepository()
@@ -176,7 +178,7 @@ func (k *checker) node() {
 	c := k.c
 	cfg := ha.Config{
 		Cluster: c.Cluster, Name: c.Name, Address: c.Address, Tags: c.Tags, Settings: c.Settings, Source: c.StandbyOf, Shadow: c.Shadow,
-		Store: dcs.Store((*etcd.Store)(nil)), Engine: (*postgres.Engine)(nil),
+		Store: dcs.Store((*etcd.Store)(nil)), Engine: (*postgres.Engine)(nil), Fencer: c.fencer(nil),
 	}
 	switch {
 	case c.sharesStorage():

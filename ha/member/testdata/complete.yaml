@@ -121,6 +121,19 @@ watchdog:
   mode: automatic
   device: /dev/watchdog
 
+fence:
+  agent: fence_ipmilan
+  options: {lanplus: 1, username: fence, power_wait: 0}
+  secrets: {password: {file: /etc/gausskit/fence-password}}
+  timeout: 15s
+  hosts:
+    - {member: m1, options: {ip: 10.0.1.11}}
+    - {member: m2, options: {ip: 10.0.1.12}}
+    - member: m3
+      agent: fence_ilo5
+      options: {ip: 10.0.1.13}
+      secrets: {password: {file: /etc/gausskit/fence-password-m3}}
+
 http:
   listen: :8008
   cert: /etc/gausskit/m1.pem

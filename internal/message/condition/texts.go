@@ -43,6 +43,8 @@ var alarms = map[string]string{ // read-only
 	"foreign-timeline":       "the WAL archive has a timeline that this cluster did not create",
 	"former-primary":         "this former primary was replaced, and cannot commit",
 	"group-copying":          "the database is being copied to members of the DCF group",
+	"fence-blocked":          "a member cannot power off the primary's host",
+	"fence-device-failing":   "a member cannot power off a standby's host",
 	"hook-unusable":          "the program of a hook cannot be run",
 	"leftover-logical-slots": "it has logical replication slots that no subscriber reads",
 	"logical-slots-at-risk":  "a failover could lose a logical replication slot",

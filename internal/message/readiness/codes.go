@@ -10,6 +10,11 @@ const (
 	DetachBlocked = "detach-blocked"
 	// PromotionBlocked means that the member could take part in an election, but could not become the primary.
 	PromotionBlocked = "promotion-blocked"
+	// FenceBlocked means that the member could not power off the primary's host. It could not become the primary
+	// if that needs a fence device.
+	FenceBlocked = "fence-blocked"
+	// FenceDeviceFailing means that the member could not power off the host of a member other than the primary.
+	FenceDeviceFailing = "fence-device-failing"
 	// RejoinBlocked means that the member could not be restarted, rewound or copied, or could not stream from
 	// one of the other members. It can still be promoted.
 	RejoinBlocked = "rejoin-blocked"

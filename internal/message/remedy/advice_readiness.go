@@ -7,6 +7,8 @@ package remedy
 var readinessAdvice = []advice{ // read-only
 	{code: "detach-blocked", do: "Fix the cause that the alarm names, such as a configuration file that the manager cannot write."},
 	{code: "promotion-blocked", do: "Fix the cause that the alarm names, such as a fencing program that is not executable."},
+	{code: "fence-blocked", do: "Fix the device or the route to it, or correct `fence` in the member file of MEMBER and reload the manager."},
+	{code: "fence-device-failing", do: "Fix the device or the route to it, or correct `fence` in the member file of MEMBER and reload the manager."},
 	{code: "rejoin-blocked", do: "Fix the directory, program, setting or login that the alarm names."},
 	{code: "copy-blocked", do: "On MEMBER, move the file out of the data directory, or let the server's user read it. A waiting copy then starts by itself."},
 	{code: "hook-unusable", do: "Install the program on MEMBER, or correct the member file and reload the manager."},
