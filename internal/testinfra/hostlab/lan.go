@@ -27,6 +27,9 @@ import (
 // inside is the environment variable that marks a test as already running in its own network.
 const inside = "GAUSSKIT_TEST_NETWORK"
 
+// testAddress is the address of the test itself.
+const testAddress = "10.77.0.254"
+
 // LAN is a network with hosts.
 type LAN struct {
 	Hosts []*Host
@@ -55,7 +58,7 @@ func New(t *testing.T, n int) *LAN {
 	}
 	t.Setenv("GAUSSKIT_DISK_ALARMS", "off") // the hosts share this machine's disk, however full it is
 	lan := &LAN{}
-	configure(t, "link set lo up", "link add lan type bridge", "addr add 10.77.0.254/24 dev lan", "link set lan up")
+	configure(t, "link set lo up", "link add lan type bridge", "addr add "+testAddress+"/24 dev lan", "link set lan up")
 	for i := 1; i <= n; i++ {
 		lan.Hosts = append(lan.Hosts, newHost(t, i))
 	}
@@ -211,3 +214,17 @@ func (h *Host) Signal(t *testing.T, signal syscall.Signal, match func(pid int) b
 
 // networkOf returns the file that identifies a process's network namespace.
 func networkOf(pid int) string { return fmt.Sprintf("/proc/%d/ns/net", pid) }
+
+// DropTo silently drops the packets from this host to one other host. The opposite direction is not affected.
+func (h *Host) DropTo(t *testing.T, other *Host) (restore func()) {
+	t.Helper()
+	neighbour := func(args ...string) {
+		args = append([]string{"neigh"}, append(args, "dev", "eth0")...)
+		if out, err := h.Command(t.Context(), "ip", args...).CombinedOutput(); err != nil {
+			t.Fatalf("on %s: ip %s: %v: %s", h.Addr, args, err, out)
+		}
+	}
+	const unused = "02:00:00:00:00:00"
+	neighbour("replace", other.Addr, "lladdr", unused, "nud", "permanent")
+	return func() { neighbour("flush", "to", other.Addr, "nud", "all") }
+}
