@@ -28,6 +28,11 @@
 //  2. all members replicate again, and every alarm ends within 30 seconds of its cause;
 //  3. a clean reboot of one host raises no critical alarm.
 //
+// # Two hosts
+//
+// TestTwoHostsDrill plays the events in pairEvents on two hosts, which fence each other with fence_ipmilan. The first
+// oracle applies. In addition, each event limits which host may be powered off, and when writes may be acknowledged.
+//
 // # Commands
 //
 // All need root; see docs/internals/drill.md. The fixed drill of CI:
