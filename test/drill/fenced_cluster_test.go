@@ -10,12 +10,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/host/fenceagent"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
@@ -136,6 +138,18 @@ func (c *fencedCluster) awaitReadiness() {
 	})
 }
 
+// awaitFenceBlocked waits until the status reports that no member could fence the primary.
+func (c *fencedCluster) awaitFenceBlocked() {
+	c.Helper()
+	c.Await("the alarm and the forecast for a silent device", func() error {
+		s, _ := c.status()
+		if !slices.Contains(s.alarms(), readiness.FenceBlocked) || s.Failover == nil || s.Failover.Successor != "" {
+			return fmt.Errorf("the alarms are %v, and the forecast is %+v", s.alarms(), s.Failover)
+		}
+		return nil
+	})
+}
+
 // checkWrites checks that no acknowledged row is lost, and that no two servers have acknowledged rows at the same time.
 func (c *fencedCluster) checkWrites() {
 	c.Helper()
@@ -210,6 +224,11 @@ func TestThreeHostsWithFenceDevices(t *testing.T) {
 	c := newFencedCluster(t, r, 3)
 	defer c.reportFailure()
 	old := c.primary()
+	restore := c.power[old].Silence()
+	c.awaitFenceBlocked()
+	c.logf("with a silent device:\n%s", c.Explain())
+	restore()
+	c.awaitReadiness()
 	repair := c.power[old].Jam()
 	reconnect := c.isolate(old)
 	c.Until("a request to power the primary off", func() bool { return c.power[old].Offs() > 0 })

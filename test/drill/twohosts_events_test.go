@@ -6,13 +6,10 @@
 package drill
 
 import (
-	"fmt"
 	"math"
-	"slices"
 	"syscall"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/message/readiness"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -174,13 +171,7 @@ func (p pair) jammedDevices() {
 // silentDevice loses the primary's host while its device cannot confirm that. The forecast must have predicted the result.
 func (p pair) silentDevice() {
 	restore := p.power[p.first].Silence()
-	p.Await("the alarm and the forecast for a silent device", func() error {
-		s, _ := p.status()
-		if !slices.Contains(s.alarms(), readiness.FenceBlocked) || s.Failover == nil || s.Failover.Successor != "" {
-			return fmt.Errorf("the alarms are %v, and the forecast is %+v", s.alarms(), s.Failover)
-		}
-		return nil
-	})
+	p.awaitFenceBlocked()
 	p.losePower(p.first)
 	p.forbidWrites(fencingWindow, "the device has not confirmed that the primary's host is off")
 	restore()
