@@ -70,11 +70,11 @@ func (d Device) call(ctx context.Context, action string) ([]byte, error) {
 	case err == nil:
 		return out.Stdout, nil
 	case ctx.Err() != nil:
-		err = context.Cause(ctx)
+		err = fmt.Errorf("%s: %w", filepath.Base(d.Agent), context.Cause(ctx))
 	case reason != "":
 		err = fmt.Errorf("%w: %s", err, reason)
 	}
-	return nil, fmt.Errorf("action %s of %s: %w", action, filepath.Base(d.Agent), err)
+	return nil, fmt.Errorf("action %s: %w", action, err)
 }
 
 func (d Device) input(action string) ([]byte, error) {

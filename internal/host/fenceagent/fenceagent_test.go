@@ -36,8 +36,8 @@ func TestOffNeedsAConfirmation(t *testing.T) {
 		"status) exit 0":               "the host is still on",
 		"status) exit 1":               "cannot confirm the power-off",
 		"status) kill -9 $$":           "cannot confirm the power-off",
-		"off) exit 1;; status) exit 2": "action off of fence_test",
-		"off) exit 2;; status) exit 2": "action off of fence_test",
+		"off) exit 1;; status) exit 2": "action off: fence_test",
+		"off) exit 2;; status) exit 2": "action off: fence_test",
 		`off) printf '2027-01-02 03:51:34,317 ERROR: bad %s\n\n' "$(echo "$input" | grep password)" >&2; exit 1`: "status 1: bad password=***",
 	} {
 		err := scripted(t, cases).Off(t.Context())
