@@ -88,7 +88,11 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmDataUnchecked, severity: SeverityWarning},
 	{code: AlarmArchiveFailing, severity: SeverityWarning},
 	{code: AlarmBackupUnusable, severity: SeverityWarning},
-	{code: "backup-failed", severity: SeverityWarning}, // package member raises this one and the next two
+	{code: "backup-failed", severity: SeverityWarning}, // package member raises this one and the next six
+	{code: "archive-not-owned", severity: SeverityWarning},
+	{code: "archive-damaged", severity: SeverityWarning},
+	{code: "recovery-point-late", severity: SeverityWarning},
+	{code: "backup-in-future", severity: SeverityWarning},
 	{code: "setup-failed", severity: SeverityWarning},
 	{code: "password-pending", severity: SeverityWarning},
 	{code: AlarmSlotRetention, severity: SeverityWarning},

@@ -24,10 +24,14 @@ type alarmSubject struct {
 
 // databaseAlarms lists the alarms whose cause is in the database or in its shared settings, so that
 // each primary raises them in turn.
-var databaseAlarms = []AlarmCode{AlarmUnconfirmedCommits, AlarmUnsafeSetting, AlarmSlotsAtRisk, "setup-failed", "backup-failed"} // read-only
+var databaseAlarms = []AlarmCode{ // read-only
+	AlarmUnconfirmedCommits, AlarmUnsafeSetting, AlarmSlotsAtRisk, "setup-failed", "backup-failed",
+	"archive-not-owned", "backup-in-future", "recovery-point-late",
+}
 
 // measuredAlarms lists the alarms whose text has sizes, counts, times or process IDs that change while the cause stays the same.
 var measuredAlarms = []AlarmCode{ // read-only
+	"recovery-point-late",
 	AlarmDiskLow, AlarmDiskFull, AlarmSlotRetention, AlarmWALRetention, AlarmArchiveFailing, "backup-failed", AlarmCrashLoop, AlarmForeignStandby,
 	readiness.ReplayBacklog, AlarmStoreNearlyFull, AlarmSourceUnreachable, AlarmPartnerUnreachable, "clock-skew",
 }

@@ -19,6 +19,19 @@ type Backups struct {
 	Failed BackupFailure `json:"failed,omitzero"`
 	// Restored is set if the database was created from a backup.
 	Restored RestoreEnd `json:"restored,omitzero"`
+	// RecoveryPoint says how far a restore from backupRepository gets. It is zero without a repository.
+	RecoveryPoint RecoveryPoint `json:"recoveryPoint,omitzero"`
+}
+
+// RecoveryPoint is the time up to which a restore from the repository alone has every acknowledged transaction. The
+// primary compares its WAL with the repository's files at intervals, and the time also advances while nothing is written.
+type RecoveryPoint struct {
+	// Time is in Unix nanoseconds, by the primary's clock. It is 0 if the repository has nothing that can be restored.
+	Time int64 `json:"time,omitempty"`
+	// LSN is a WAL position at or before which those transactions end.
+	LSN LSN `json:"lsn,omitempty"`
+	// Term is the term of the primary that has compared them.
+	Term Term `json:"term"`
 }
 
 // VerifiedBackup describes a backup that was restored into a scratch directory and passed the data check.
@@ -73,6 +86,11 @@ func latestBackups(c *Cluster) (all Backups) {
 		}
 		if b.Restored.LSN > all.Restored.LSN {
 			all.Restored = b.Restored
+		}
+		// A later primary may have found less than its predecessor. A term beyond the cluster's is from before a restore.
+		isLater := b.RecoveryPoint.Term > all.RecoveryPoint.Term || (b.RecoveryPoint.Term == c.Reign.Term && c.Members[i].Name == c.Reign.Holder)
+		if isLater && b.RecoveryPoint.Term <= c.Reign.Term {
+			all.RecoveryPoint = b.RecoveryPoint
 		}
 		if b.Verified.At > all.Verified.At {
 			all.Verified = b.Verified

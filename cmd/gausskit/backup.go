@@ -14,7 +14,7 @@ import (
 type backupCommands struct {
 	*program
 
-	ifPrimary, full, startOver bool
+	ifPrimary, full, startOver, takeOver, dropFuture bool
 }
 
 func (p *backupCommands) command() *cobra.Command {
@@ -41,10 +41,12 @@ func (p *backupCommands) command() *cobra.Command {
 			} else if p.full {
 				args = append(args, "--type=full")
 			}
-			if p.startOver && !hasRepository {
-				return usage(errors.New("--start-over needs backupRepository"))
-			} else if p.startOver {
-				args = append(args, "--start-over")
+			for flag, set := range map[string]bool{"--start-over": p.startOver, "--take-over": p.takeOver, "--drop-future": p.dropFuture} {
+				if set && !hasRepository {
+					return usage(errors.New(flag + " needs backupRepository"))
+				} else if set {
+					args = append(args, flag)
+				}
 			}
 			if p.ifPrimary && (hasRepository || len(cfg.Backup.Run) > 0) { // report a missing program on standbys too, before a failover makes it matter
 				status, err := p.statusWithPrimary(cmd)
@@ -67,7 +69,9 @@ func (p *backupCommands) command() *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&p.ifPrimary, "if-primary", false, "do nothing if another member is the primary, so that every host can have the same schedule")
 	cmd.Flags().BoolVar(&p.full, "full", false, "take a full backup instead of an incremental one")
-	cmd.Flags().BoolVar(&p.startOver, "start-over", false, "take a full backup although the repository has lost the cluster's last one")
+	cmd.Flags().BoolVar(&p.startOver, "start-over", false, "take a full backup although the repository has lost the cluster's last one, or other files")
+	cmd.Flags().BoolVar(&p.takeOver, "take-over", false, "take the archive from the hosts that own it, which then stop writing to it, and take a full backup")
+	cmd.Flags().BoolVar(&p.dropFuture, "drop-future", false, "take a full backup, and then delete the backups that are dated in the future")
 	cmd.AddCommand(p.backupListCommand(), p.backupVerifyCommand())
 	return cmd
 }

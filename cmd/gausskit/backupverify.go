@@ -51,14 +51,25 @@ func verifiedText(v ha.VerifiedBackup) string {
 
 // backupLines calls say for each line of the status about backups.
 func backupLines(b ha.Backups, now time.Time, say func(label, format string, args ...any)) {
-	ago := func(wall int64) time.Duration { return max(0, now.Sub(time.Unix(0, wall)).Round(time.Second)) }
+	ago := func(wall int64) string {
+		age := now.Sub(time.Unix(0, wall)).Round(time.Second)
+		if age < -time.Minute {
+			return fmt.Sprintf("%v in the future", -age)
+		}
+		return fmt.Sprintf("%v ago", max(0, age))
+	}
 	if b.Restored.LSN != 0 {
 		say("restored", "from a backup, up to %s", b.Restored)
 	}
 	if b.Last != 0 {
-		say("backup", "%s, %v ago", moment(b.Last), ago(b.Last))
+		say("backup", "%s, %s", moment(b.Last), ago(b.Last))
+	}
+	if p := b.RecoveryPoint; p.Time != 0 {
+		say("recovery", "the repository has all commits up to %s, %s", moment(p.Time), ago(p.Time))
+	} else if p.Term != 0 {
+		say("recovery", "the repository has nothing that is known to be restorable")
 	}
 	if v := b.Verified; v.At != 0 {
-		say("verified", "%v ago: %s", ago(v.At), verifiedText(v))
+		say("verified", "%s: %s", ago(v.At), verifiedText(v))
 	}
 }

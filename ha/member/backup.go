@@ -10,10 +10,12 @@ import (
 	"io"
 	"math"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/internal/data/restore"
 )
 
@@ -111,12 +113,16 @@ func (k *checker) restore() {
 //
 // With [Config].BackupRepository, RunBackup works only on the primary. It takes an incremental backup, unless a
 // full one is due or the argument is --type=full. If that backup has damaged pages, the error matches [ha.ErrFailed].
-// If the repository lacks the cluster's last backup, RunBackup refuses unless an argument is --start-over.
+// If the repository lacks the cluster's last backup, RunBackup refuses unless an argument is --start-over, and if other hosts
+// own the archive, unless one is --take-over. With --drop-future, it deletes the backups that are dated in the future.
 func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) error {
-	if c.hasRepository() {
-		return c.repositoryBackups().take(ctx, out, args)
+	if !c.hasRepository() {
+		return c.programBackup().take(ctx, out, args)
 	}
-	return c.programBackup().take(ctx, out, args)
+	if clock := c.compareClocks(ctx); clock.State == clocks.Wrong || (clock.Contradicted() && slices.Contains(args, dropFuture)) {
+		return refusal{fmt.Errorf("member: backup: %v, and a restore chooses a backup by its date; correct the clock", clock)}
+	}
+	return c.repositoryBackups().take(ctx, out, args)
 }
 
 // awaitsRestore reports whether the cluster's database has yet to be restored. Such a member has no

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/host/wait"
@@ -34,6 +35,20 @@ func (*primaryNode) Status() ha.LocalStatus {
 }
 
 func (n *primaryNode) Cluster() (ha.ClusterStatus, bool) { return n.cluster, true }
+
+func rightClock() clocks.Verdict { return clocks.Verdict{State: clocks.Confirmed} }
+
+func TestBackupScheduleDistrustsWrongClocks(t *testing.T) {
+	node := &primaryNode{cluster: ha.ClusterStatus{SystemID: "7", Backups: ha.Backups{Last: time.Now().Add(time.Hour).UnixNano()}}}
+	p := scheduledBackups{config: fixedConfig(&Config{BackupSchedule: "@daily"}), node: node, clock: rightClock}
+	if state := p.observe(); !state.due() || !state.takesWrites {
+		t.Errorf("after a backup in the future, the state is %+v, want a due backup", state)
+	}
+	p.clock = func() clocks.Verdict { return clocks.Verdict{State: clocks.Wrong} }
+	if state := p.observe(); state.takesWrites {
+		t.Errorf("with a wrong clock, the state is %+v, want that no backup starts", state)
+	}
+}
 
 func TestArchiveGapRaisesTheAlarmAfterOneInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -66,7 +81,7 @@ func TestResultsOfAnotherHostAreSaved(t *testing.T) {
 		own, other := &node.cluster.Members[0].Status, &node.cluster.Members[1].Status
 		own.SystemID, own.Data = system, ha.DataPresent
 		other.SystemID, other.Backups.Last = system, taken
-		runPart(t, backupRecordCopier{name: "m1", host: host, node: node, log: zap.NewNop()})
+		runPart(t, backupRecordCopier{name: "m1", host: host, config: fixedConfig(&Config{}), node: node, clock: rightClock, log: zap.NewNop()})
 		wait.For(t.Context(), 6*time.Second)
 		if got := records.Read().Last; got != taken {
 			t.Errorf("time of the last backup in this host's records = %d, want that of m2, %d", got, taken)
@@ -81,7 +96,7 @@ func TestScheduledBackupsSeeAReload(t *testing.T) {
 		var current atomic.Pointer[Config]
 		current.Store(&c)
 		node := &primaryNode{cluster: ha.ClusterStatus{SystemID: "7"}}
-		runPart(t, scheduledBackups{config: current.Load, node: node, log: zap.NewNop()})
+		runPart(t, scheduledBackups{config: current.Load, node: node, clock: rightClock, log: zap.NewNop()})
 		wait.For(t.Context(), 1500*time.Millisecond)
 		node.wantAlarm(t, alarmBackupFailed, "the rejoin of m1 is held")
 		unscheduled := c
@@ -122,7 +137,7 @@ func TestRepositoryAlarmLastsFromTheSecondFailureToTheEndOfTheDuty(t *testing.T)
 		node := &primaryNode{cluster: ha.ClusterStatus{SystemID: "7"}}
 		var inCharge atomic.Bool
 		inCharge.Store(true)
-		runPart(t, repositoryUpkeep{config: fixedConfig(c), node: node, inCharge: inCharge.Load, log: zap.NewNop()})
+		runPart(t, repositoryUpkeep{config: fixedConfig(c), node: node, inCharge: inCharge.Load, clock: rightClock, log: zap.NewNop()})
 		wait.For(t.Context(), minRepositoryDelay)
 		node.wantAlarm(t, alarmBackupFailed, "")
 		wait.For(t.Context(), minRepositoryDelay)

@@ -15,7 +15,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/ha/member/internal/schedule"
+	"github.com/gausskit/gausskit/internal/data/backuprepo"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -36,6 +38,7 @@ func (k *checker) backupSchedule() {
 type scheduledBackups struct {
 	config func() *Config
 	node   localNode
+	clock  func() clocks.Verdict
 	log    *zap.Logger
 }
 
@@ -53,8 +56,8 @@ func (p scheduledBackups) warn(text string) {
 // backupState is the input of a backupScheduler.
 type backupState struct {
 	config      *Config
-	responsible bool // the member is the primary, and has a schedule
-	takesWrites bool
+	responsible bool      // the member is the primary, and has a schedule
+	takesWrites bool      // and its clock agrees with the others
 	system      string    // the cluster's database; empty if it is not known
 	last        time.Time // its last backup on any member
 }
@@ -64,9 +67,15 @@ func (p scheduledBackups) observe() backupState {
 	b.responsible = b.config.BackupSchedule != "" && roleOf(local.State) == "primary"
 	if b.responsible {
 		s, _ := p.node.Cluster() // empty until the store has been read
-		b.system, b.takesWrites = s.SystemID, local.TakesWrites
-		if s.Backups.Last != 0 {
-			b.last = time.Unix(0, s.Backups.Last)
+		b.system, b.takesWrites = s.SystemID, local.TakesWrites && p.clock().MaySchedule()
+		results := newerBackups(ha.Backups{}, s.Backups, time.Now().Add(backuprepo.ClockTolerance))
+		for i := range s.Members { // the cluster's value is the latest, which may be in the future
+			if m := &s.Members[i].Status; m.SystemID == s.SystemID {
+				results = newerBackups(results, m.Backups, time.Now().Add(backuprepo.ClockTolerance))
+			}
+		}
+		if results.Last != 0 {
+			b.last = time.Unix(0, results.Last)
 		}
 	}
 	return b
@@ -96,7 +105,7 @@ func (s backupScheduler) run(ctx context.Context) {
 	)
 	for wait.For(ctx, time.Second) {
 		b := s.observe()
-		if taken.system == b.system && taken.last.After(b.last) {
+		if taken.system == b.system && taken.last.After(b.last) && !taken.last.Round(0).After(time.Now()) {
 			b.last = taken.last
 		}
 		if !b.due() {

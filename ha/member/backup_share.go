@@ -12,16 +12,20 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/member/internal/clocks"
+	"github.com/gausskit/gausskit/internal/data/backuprepo"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // backupRecordCopier saves the results of the backup commands that ran on other hosts. The results and
 // the alarms that depend on them then outlast the loss of those hosts.
 type backupRecordCopier struct {
-	name ha.MemberID
-	host localHost
-	node localNode
-	log  *zap.Logger
+	name   ha.MemberID
+	host   localHost
+	config func() *Config
+	node   localNode
+	clock  func() clocks.Verdict
+	log    *zap.Logger
 }
 
 func (p backupRecordCopier) run(ctx context.Context) {
@@ -34,8 +38,14 @@ func (p backupRecordCopier) run(ctx context.Context) {
 		}
 		own := &status.Members[i].Status
 		latest := own.Backups
+		// A removed member must not bring an older recovery point back.
+		superseded := status.Primary != p.name && latest.RecoveryPoint != status.Backups.RecoveryPoint
+		dropsPoint := superseded || !p.config().hasRepository()
+		if dropsPoint {
+			latest.RecoveryPoint = ha.RecoveryPoint{}
+		}
 		for i := range status.Members {
-			if other := &status.Members[i].Status; other.SystemID == status.SystemID {
+			if other := &status.Members[i].Status; other.SystemID == status.SystemID && !p.clock().Contradicted() {
 				latest = newerBackups(latest, other.Backups, time.Now())
 			}
 		}
@@ -49,6 +59,9 @@ func (p backupRecordCopier) run(ctx context.Context) {
 				if strconv.FormatUint(records.SystemID(), 10) == status.SystemID { // an upgrade may have replaced the database
 					*b = newerBackups(*b, latest, now)
 				}
+				if dropsPoint && b.RecoveryPoint.Term == own.Backups.RecoveryPoint.Term {
+					b.RecoveryPoint = ha.RecoveryPoint{}
+				}
 			})
 		}
 		if err != nil && !failed && ctx.Err() == nil {
@@ -58,12 +71,14 @@ func (p backupRecordCopier) run(ctx context.Context) {
 	}
 }
 
-// newerBackups returns own with the later results of others. It ignores results from the future, so that
-// a host with a wrong clock cannot hide later backups.
+// newerBackups returns own with the later results of others. It ignores their results from the future, and
+// replaces its own, so that a wrong clock cannot hide later backups.
 func newerBackups(own, others ha.Backups, now time.Time) ha.Backups {
-	newer := func(theirs, ours int64) bool { return theirs > ours && theirs <= now.UnixNano() }
+	newer := func(theirs, ours int64) bool {
+		return theirs <= now.UnixNano() && (theirs > ours || ours > now.Add(backuprepo.ClockTolerance).UnixNano())
+	}
 	completes := others.Last == own.Last && own.Stored == "" // an older manager copies only the time
-	if newer(others.Last, own.Last) || completes {
+	if (newer(others.Last, own.Last) && others.Last != 0) || completes {
 		own.Last, own.Stored = others.Last, others.Stored
 	}
 	if newer(others.Verified.At, own.Verified.At) {
@@ -72,7 +87,7 @@ func newerBackups(own, others ha.Backups, now time.Time) ha.Backups {
 	if newer(others.Failed.At, own.Failed.At) {
 		own.Failed = others.Failed
 	}
-	if own.Failed.At < own.Verified.At {
+	if own.Failed.At < own.Verified.At && own.Verified.At <= now.Add(backuprepo.ClockTolerance).UnixNano() {
 		own.Failed = ha.BackupFailure{}
 	}
 	return own

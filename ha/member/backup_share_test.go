@@ -19,6 +19,7 @@ func TestMemberKeepsTheLatestBackupResults(t *testing.T) {
 		"newer results":              {results(4, 5, 6), results(1, 2, 3), results(4, 5, 6)},
 		"success after a failure":    {results(1, 0, 2), results(1, 3, 0), results(1, 3, 0)},
 		"clock that is ahead":        {results(1, 2, 0), results(101, 102, 103), results(1, 2, 0)},
+		"own clock that was ahead":   {results(1e15, 1e15, 0), results(1, 0, 3), results(1, 0, 3)},
 		"the place of a later one":   {ha.Backups{Last: 1, Stored: "a"}, ha.Backups{Last: 2, Stored: "b"}, ha.Backups{Last: 2, Stored: "b"}},
 		"a backup of an old manager": {ha.Backups{Last: 1, Stored: "a"}, results(2, 0, 0), results(2, 0, 0)},
 		"a copy of an old manager":   {ha.Backups{Last: 1, Stored: "a"}, results(1, 0, 0), ha.Backups{Last: 1, Stored: "a"}},

@@ -125,7 +125,10 @@ func (v backupVerifier) run(ctx context.Context, out io.Writer) (ha.VerifiedBack
 	}
 	var damage error
 	if v.repository != nil {
-		a, err := v.repository.openArchive(ctx)
+		a, err := v.repository.readArchive(ctx)
+		if err == nil {
+			err = a.checkPresent(ctx, ha.Backups{})
+		}
 		if err != nil {
 			return ha.VerifiedBackup{}, err
 		}

@@ -8,12 +8,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/data/backuprepo"
 )
 
@@ -23,13 +26,25 @@ type repositoryAccess struct {
 	key       string // of the repository in the member file
 	place     Repository
 	cluster   string
+	member    backuprepo.Claimant
 	retention string // of backupRepository; a restore needs none
 }
 
 // ownRepository returns the access to backupRepository.
 func (c *Config) ownRepository() repositoryAccess {
 	r := c.BackupRepository
-	return repositoryAccess{host: c.host(), key: repositoryKey, place: r.place(), cluster: c.Cluster, retention: r.Retention}
+	return repositoryAccess{host: c.host(), key: repositoryKey, place: r.place(), cluster: c.Cluster, member: c.claimant(), retention: r.Retention}
+}
+
+func (c *Config) claimant() backuprepo.Claimant {
+	member := backuprepo.Claimant{Name: c.Name, Address: c.Address, Nodes: map[ha.MemberID]string{}}
+	for _, text := range cmp.Or(c.Store.Embedded, &Embedded{}).Peers {
+		node, err := control.ParsePeer(text)
+		if onEveryHost := node.Host == "localhost" || net.ParseIP(node.Host).IsLoopback(); err == nil && !onEveryHost {
+			member.Nodes[ha.MemberID(node.Name)] = node.ClientAddress()
+		}
+	}
+	return member
 }
 
 // sourceRepository returns the access to the repository of setup.restore.
@@ -50,6 +65,7 @@ func (r repositoryAccess) open(ctx context.Context) (backuprepo.Setup, error) {
 		return s, err
 	}
 	s.Cluster = r.cluster
+	s.Member = r.member
 	s.User = local.account.User
 	s.Env = local.env
 	s.Superuser = local.dsn.User

@@ -30,7 +30,9 @@ import (
 const (
 	fullBackup        = "--type=full"
 	incrementalBackup = "--type=incr"
-	startOver         = "--start-over" // takes a full backup although the repository lacks the cluster's last one
+	startOver         = "--start-over"  // takes a full backup although the repository lacks the cluster's last one
+	takeOver          = "--take-over"   // takes a full backup although other hosts own the archive
+	dropFuture        = "--drop-future" // takes a full backup, and deletes those that are dated in the future
 )
 
 var errArchivingOff = errors.New("the server does not archive WAL yet; reload every member, and run gausskit restart --pending --primary")
@@ -66,8 +68,8 @@ type openArchive struct {
 	catalog backuprepo.Catalog
 }
 
-// openArchive reads the repository's catalog.
-func (b *repositoryBackups) openArchive(ctx context.Context) (*openArchive, error) {
+// readArchive reads the repository's catalog. The archive itself may be absent or unreadable.
+func (b *repositoryBackups) readArchive(ctx context.Context) (*openArchive, error) {
 	s, err := b.access.open(ctx)
 	if err != nil {
 		return nil, err
@@ -79,15 +81,18 @@ func (b *repositoryBackups) openArchive(ctx context.Context) (*openArchive, erro
 	if err != nil {
 		return nil, err
 	}
-	a := &openArchive{local: b, setup: s}
-	if a.catalog, err = s.Tool().List(ctx); err != nil {
-		return nil, inRepository(s, err)
+	a := &openArchive{Archive: backuprepo.Archive{Name: name}, local: b, setup: s}
+	return a, inRepository(s, a.refresh(ctx))
+}
+
+func (a *openArchive) refresh(ctx context.Context) error {
+	all, err := a.setup.Tool().List(ctx)
+	if err != nil {
+		return err
 	}
-	a.Archive, a.exists = a.catalog.Find(name)
-	if a.Err != nil {
-		return nil, inRepository(s, a.Err)
-	}
-	return a, nil
+	a.catalog = all
+	a.Archive, a.exists = all.Find(a.Name)
+	return nil
 }
 
 // recorded returns the cluster's results together with this host's, which the cluster learns only after a delay.
@@ -114,6 +119,9 @@ func (a *openArchive) ensure(ctx context.Context) error {
 		}
 	}
 	account, err := b.host.account()
+	if err == nil {
+		err = a.permit()
+	}
 	if err != nil {
 		return err
 	}
@@ -200,14 +208,10 @@ func (a *openArchive) backUp(ctx context.Context, out io.Writer, full bool, note
 
 // findNewBackup reads the archive again after a backup, and returns where that backup is.
 func (a *openArchive) findNewBackup(ctx context.Context) (string, error) {
-	all, err := a.setup.Tool().List(ctx)
-	if err != nil {
-		return "", inRepository(a.setup, err)
-	}
 	before := a.Latest().Label
-	a.Archive, a.exists = all.Find(a.Name)
-	if a.Err != nil {
-		return "", inRepository(a.setup, a.Err)
+	err := a.refresh(ctx)
+	if err := cmp.Or(err, a.Err); err != nil {
+		return "", inRepository(a.setup, err)
 	}
 	label := a.Latest().Label
 	if label == "" || label == before {
@@ -251,7 +255,7 @@ func (b *repositoryBackups) lock(ctx context.Context, out io.Writer) (io.Closer,
 
 // take implements [Config.RunBackup] for backupRepository.
 func (b *repositoryBackups) take(ctx context.Context, out io.Writer, args []string) error {
-	known := []string{fullBackup, incrementalBackup, startOver}
+	known := []string{fullBackup, incrementalBackup, startOver, takeOver, dropFuture}
 	if slices.ContainsFunc(args, func(arg string) bool { return !slices.Contains(known, arg) }) {
 		return b.host.origin.problem(repositoryKey, "the backup tool takes no arguments; for a full backup, run gausskit backup --full")
 	}
@@ -266,27 +270,55 @@ func (b *repositoryBackups) take(ctx context.Context, out io.Writer, args []stri
 	defer lock.Close()
 	status, _ := b.status.read(ctx) // a backup must also work without the store
 	recorded := b.recorded(status.Backups)
-	a, err := b.openArchive(ctx)
+	a, err := b.readArchive(ctx)
 	if err != nil {
 		return err
 	}
-	anew := slices.Contains(args, startOver)
-	if err := a.setup.CheckRecorded(a.Archive, recorded); err != nil && !anew {
-		return refusal{inRepository(a.setup, err)}
+	if err := a.admit(ctx, out, recorded, args); err != nil {
+		return err
 	}
+	owners := a.NextOwners(a.setup.Member, &status)
 	needs, err := a.needs(ctx)
 	if err := cmp.Or(a.ensure(ctx), err); err != nil {
 		return err
 	}
 	_, full := a.Due(needs, time.Now())
-	if err := a.backUp(ctx, out, full || anew || slices.Contains(args, fullBackup), needs.Note); err != nil {
+	full = full || slices.ContainsFunc(args, func(arg string) bool { return arg != incrementalBackup })
+	if err := a.backUp(ctx, out, full, needs.Note); err != nil {
 		return err
 	}
-	damage := a.setup.Damage(ctx, a.Archive)
-	if damage == nil {
-		return nil
+	if err := a.setOwners(ctx, owners); err != nil {
+		fmt.Fprintf(out, "warning: %v\n", err) // the manager tries again
 	}
-	return errors.Join(failure{fmt.Errorf("member: backup: %w; repair the primary's data, and take another backup", damage)}, a.noteDamage(ctx, damage))
+	if damage := a.setup.Damage(ctx, a.Archive); damage != nil {
+		return errors.Join(failure{fmt.Errorf("member: backup: %w; repair the primary's data, and take another backup", damage)}, a.noteDamage(ctx, damage))
+	}
+	if slices.Contains(args, dropFuture) {
+		return a.dropFuture(ctx, out)
+	}
+	return nil
+}
+
+// admit refuses a backup to an archive that is absent, damaged or not the member's, unless the arguments provide for that.
+func (a *openArchive) admit(ctx context.Context, out io.Writer, recorded ha.Backups, args []string) error {
+	if !a.IsOwnedBy(a.setup.Member) && !slices.Contains(args, takeOver) {
+		return refusal{a.notOwned()}
+	}
+	err := a.checkPresent(ctx, recorded)
+	if errors.Is(err, errLostFiles) || errors.Is(err, backuprepo.ErrAbsent) {
+		if !slices.Contains(args, startOver) {
+			return refusal{err}
+		}
+		err = a.repair(ctx, out)
+	}
+	switch {
+	case err != nil || a.IsOwnedBy(a.setup.Member):
+		return err
+	case !slices.Contains(args, takeOver): // the repair has revealed the owners
+		return refusal{a.notOwned()}
+	}
+	fmt.Fprintf(out, "taking the archive over from %s\n", strings.Join(a.Owners, ", "))
+	return a.setOwners(ctx, a.setup.Member.Addresses())
 }
 
 // restoreNewest completes the restore of a verification with the commands for the newest usable backup.

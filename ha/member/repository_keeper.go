@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/internal/data/backuprepo"
 	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/host/wait"
@@ -45,7 +46,10 @@ type repositoryCue struct {
 	digest      string
 	results     ha.Backups
 	takesWrites bool
-	lagging     bool // the member has raised archive-failing
+	lagging     bool   // the member has raised archive-failing
+	late        bool   // the member has raised recovery-point-late
+	members     string // the addresses of the running members
+	maySchedule bool   // by the host's clock
 }
 
 // repositoryKeeper takes, verifies and expires the backups in backupRepository. Its decisions depend on the
@@ -53,6 +57,7 @@ type repositoryCue struct {
 type repositoryKeeper struct {
 	config func() *Config
 	node   localNode
+	clock  func() clocks.Verdict
 	log    *zap.Logger
 	duty   repositoryDuty
 	began  time.Time
@@ -63,6 +68,7 @@ type repositoryKeeper struct {
 	verifyAt          time.Time // the earliest time for the next verification
 	verifyFailures    int
 	verifyErr         error  // why the last verification had no result
+	late              bool   // the value of the last cue
 	recycled          string // the last backup for which recycleTracking is done
 }
 
@@ -71,6 +77,7 @@ type repositoryUpkeep struct {
 	config   func() *Config
 	node     localNode
 	inCharge func() bool
+	clock    func() clocks.Verdict
 	log      *zap.Logger
 }
 
@@ -96,7 +103,14 @@ func (u repositoryUpkeep) run(life context.Context) {
 		ctx, cancel := context.WithCancel(life)
 		var worker sync.WaitGroup
 		// A new primary and its predecessor get some time to complete the archive.
-		k := &repositoryKeeper{config: u.config, node: u.node, log: u.log, duty: duty, began: time.Now(), traceAt: time.Now().Add(catalogInterval)}
+		k := &repositoryKeeper{config: u.config, node: u.node, clock: u.clock, log: u.log, duty: duty, began: time.Now()}
+		k.traceAt = k.began.Add(catalogInterval)
+		if duty.primary {
+			source := &localPointSource{config: u.config, system: duty.system}
+			watch := &pointWatch{source: source, node: u.node, clockAgrees: func() bool { return u.clock().MaySchedule() }}
+			watch.costlySwitch = u.config().Engine == OpenGauss
+			worker.Go(func() { watch.run(ctx) })
+		}
 		worker.Go(func() {
 			defer cancel()
 			k.run(ctx)
@@ -108,21 +122,29 @@ func (u repositoryUpkeep) run(life context.Context) {
 		}
 		cancel()
 		worker.Wait()
-		u.node.Warn(alarmBackupFailed, "")
+		warnOfRepository(u.node, alarmBackupFailed, "")
+		u.node.Warn(alarmBackupInFuture, "")
 	}
 }
 
 func (k *repositoryKeeper) cue() repositoryCue {
 	c := k.config()
 	status, _ := k.node.Cluster()
-	cue := repositoryCue{config: c, results: status.Backups, takesWrites: k.node.Status().TakesWrites}
+	cue := repositoryCue{config: c, results: status.Backups, takesWrites: k.node.Status().TakesWrites, maySchedule: k.clock().MaySchedule()}
+	cue.results.RecoveryPoint = ha.RecoveryPoint{}
 	cue.s3, _ = c.BackupRepository.S3.read() // the next round reports an error
 	if k.duty.primary {
 		_, cue.digest = c.repositoryBackups().backupOrigin()
-		cue.lagging = slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool {
-			_, raised := m.Status.Warnings.Get(ha.AlarmArchiveFailing)
-			return raised && m.Name == c.Name
-		})
+		for i := range status.Members {
+			m := &status.Members[i]
+			if m.Alive {
+				cue.members += " " + m.Status.Address
+			}
+			if m.Name == c.Name {
+				_, cue.lagging = m.Status.Warnings.Get(ha.AlarmArchiveFailing)
+				_, cue.late = m.Status.Warnings.Get(alarmRecoveryPointLate)
+			}
+		}
 	}
 	return cue
 }
@@ -141,16 +163,16 @@ func (k *repositoryKeeper) run(ctx context.Context) {
 			return
 		case err == nil:
 			failures = 0
-			k.node.Warn(alarmBackupFailed, alarmText(k.verifyErr))
+			warnOfRepository(k.node, alarmBackupFailed, alarmText(k.verifyErr))
 		case errors.Is(err, errArchivingOff) && time.Since(k.began) < setupGrace:
 			failures, delay = 0, minRepositoryDelay
-			k.node.Warn(alarmBackupFailed, "")
+			warnOfRepository(k.node, alarmBackupFailed, "")
 		default:
 			// A backup that fails after hours must not run without a break.
 			delay, k.due = min(minRepositoryDelay<<min(failures, 10), max(catalogInterval/2, time.Since(began))), nil
 			failures++
 			if failures > 1 {
-				k.node.Warn(alarmBackupFailed, fmt.Sprintf("%.500s", first(lines(err))))
+				warnOfRepository(k.node, alarmOf(err), fmt.Sprintf("%.500s", first(lines(err))))
 			}
 			k.log.Warn("cannot maintain the backups", zap.Error(err), zap.Duration("retryIn", delay))
 		}
@@ -173,12 +195,12 @@ func (k *repositoryKeeper) round(ctx context.Context, cue repositoryCue) error {
 		defer lock.Close()
 	}
 	recorded := backups.recorded(cue.results) // before the catalog, which must then have that backup
-	a, err := backups.openArchive(ctx)
+	a, err := backups.readArchive(ctx)
 	if err == nil {
-		err = k.checkRecorded(a, recorded)
+		err = k.admit(ctx, a, recorded)
 	}
 	if k.unreadable && err == nil { // the backup that follows can take hours
-		k.node.Warn(alarmBackupFailed, "")
+		warnOfRepository(k.node, alarmBackupFailed, "")
 	}
 	k.unreadable = err != nil
 	if err == nil && a.setup.Gauss {
@@ -195,7 +217,9 @@ func (k *repositoryKeeper) round(ctx context.Context, cue repositoryCue) error {
 		return inRepository(a.setup, errors.New("this member does not find the cluster's backups there; "+
 			"all members need the same location, and a directory must be on a shared file system"))
 	}
-	k.verify(ctx, a, cue.config, cue.results)
+	if k.clock().MaySchedule() {
+		k.verify(ctx, a, cue.config, cue.results)
+	}
 	return nil
 }
 
@@ -214,13 +238,30 @@ func (k *repositoryKeeper) recycleTracking(ctx context.Context, a *openArchive) 
 	}
 }
 
-// checkRecorded keeps the member from using a repository that lacks the cluster's last backup.
-func (k *repositoryKeeper) checkRecorded(a *openArchive, recorded ha.Backups) error {
-	err := a.setup.CheckRecorded(a.Archive, recorded)
-	if err != nil {
+// admit keeps the member from using an archive that lacks the cluster's last backup, or that belongs to other hosts.
+func (k *repositoryKeeper) admit(ctx context.Context, a *openArchive, recorded ha.Backups) error {
+	if err := a.checkPresent(ctx, recorded); err != nil {
 		k.traceAt = time.Time{} // the server may be archiving to the wrong directory, which leaves a gap in the right one
+		return err
 	}
-	return inRepository(a.setup, err)
+	status, _ := k.node.Cluster()
+	// The former primary may not have recorded this member. The records of a clone show the original's standbys until their leases expire.
+	settled := k.duty.primary && time.Since(k.began) > 2*status.Settings.TTL
+	if settled && !a.IsOwnedBy(a.setup.Member) && a.IsOwnedByAStandby(a.setup.Member, &status) {
+		return a.setOwners(ctx, a.NextOwners(a.setup.Member, &status))
+	}
+	if err := a.permit(); err != nil || !k.duty.primary || a.IsOwnedBy(a.setup.Member) {
+		return err
+	}
+	return a.notOwned()
+}
+
+// recordOwners adds the running members to the archive's owners. A full repository must not prevent the expiry, so it only logs an error.
+func (k *repositoryKeeper) recordOwners(ctx context.Context, a *openArchive) {
+	status, _ := k.node.Cluster()
+	if err := a.setOwners(ctx, a.NextOwners(a.setup.Member, &status)); err != nil && ctx.Err() == nil {
+		k.log.Warn("cannot maintain the backups", zap.Error(err))
+	}
 }
 
 // backUp does the work of the primary, and reports whether it has taken a backup.
@@ -229,6 +270,12 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 	if err := cmp.Or(a.ensure(ctx), err); err != nil || !cue.takesWrites {
 		return false, err
 	}
+	k.recordOwners(ctx, a)
+	if !k.clock().MaySchedule() { // clock-skew is the alarm
+		k.node.Warn(alarmBackupInFuture, "")
+		return false, nil
+	}
+	k.node.Warn(alarmBackupInFuture, a.futureWarning())
 	if failed := cue.results.Failed.At; failed != 0 && k.duty.repository.Verify != off {
 		needs.Unusable = time.Unix(0, failed)
 	}
@@ -238,6 +285,10 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 			return false, err
 		}
 	}
+	if earliest := k.began.Add(catalogInterval); cue.late && !k.late && earliest.Before(k.traceAt) { // the cause may be a gap
+		k.traceAt = earliest
+	}
+	k.late = cue.late
 	traces := time.Now().After(k.traceAt)
 	if traces {
 		if err := a.setup.Tool().ReadWAL(ctx, &a.Archive); err != nil {
@@ -247,12 +298,15 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 	// Expiry comes first, so that a shorter retention makes room in a full repository. While the newest backup
 	// is unusable, an older one may be the last good one.
 	var expiry error
-	if time.Now().After(k.expireAt) && needs.Unusable.IsZero() && !last.Damaged {
-		if expiry = k.expire(ctx, a); expiry == nil {
+	if time.Now().After(k.expireAt) && needs.Unusable.IsZero() && !last.Damaged && k.clock().MayExpire() {
+		if expiry = k.expire(ctx, a, cue.results.Verified); expiry == nil {
 			k.expireAt = time.Now().Add(upkeepInterval)
 		}
 	}
 	reason, full := a.Due(needs, time.Now())
+	if !k.clock().MaySchedule() { // it may have jumped meanwhile
+		return false, expiry
+	}
 	if reason != "" {
 		take := func(out io.Writer) error { return a.backUp(ctx, out, full, needs.Note) }
 		_, err = runLogged(k.log, "backup", take, zap.String("reason", reason), zap.Bool("full", full))
@@ -261,6 +315,9 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 		k.traceAt = time.Now().Add(upkeepInterval)
 	}
 	if reason != "" {
+		if err == nil {
+			k.recordOwners(ctx, a)
+		}
 		if err == nil && a.Latest().Damaged {
 			err = a.noteDamage(ctx, a.setup.Damage(ctx, a.Archive))
 		}
@@ -278,15 +335,29 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 }
 
 // expire deletes what the retention period does not need, also in the archives of former databases.
-func (k *repositoryKeeper) expire(ctx context.Context, a *openArchive) error {
+// It keeps the backup that was verified last, unless the verification is off.
+func (k *repositoryKeeper) expire(ctx context.Context, a *openArchive, verified ha.VerifiedBackup) error {
 	if len(a.Backups) == 0 {
 		return nil
 	}
-	tool := a.setup.Tool()
-	err := tool.Expire(ctx, a.Name)
-	for _, former := range a.catalog {
-		outlived := func() bool { return err == nil && former.Outlived(a.Archive, a.setup.Days, time.Now()) }
-		if outlived() {
+	now, tool := time.Now(), a.setup.Tool()
+	verifies := k.duty.repository.Verify != off
+	if !k.clock().MayExpire() { // the caller has asked before the time was read
+		return nil
+	}
+	var good time.Time
+	if verifies && verified.Taken != 0 {
+		good = time.Unix(0, verified.Taken)
+	}
+	err := tool.Expire(ctx, a.Name, a.NeededFulls(a.setup.Days, now, good))
+	var formers backuprepo.Catalog
+	if err == nil && (!verifies || verified.At != 0) { // until then, a former archive has the last good backup
+		formers, err = tool.Remnants(ctx, a.catalog)
+		formers = append(formers, slices.DeleteFunc(slices.Clone(a.catalog), func(former backuprepo.Archive) bool { return len(former.Backups) == 0 })...)
+	}
+	for _, former := range formers {
+		outlived := func() bool { return err == nil && former.Outlived(a.Archive, a.setup.Days, now) }
+		if outlived() && len(former.Backups) > 0 {
 			err = tool.ReadWAL(ctx, &former)
 		}
 		if outlived() {

@@ -6,6 +6,8 @@ package member
 import (
 	"context"
 	"time"
+
+	"github.com/gausskit/gausskit/ha"
 )
 
 // BackupList describes a cluster's part of a backup repository.
@@ -74,7 +76,7 @@ func (r repositoryAccess) list(ctx context.Context, own string) (BackupList, err
 		out := BackupArchive{Name: a.Name, Current: a.Name == own, Periods: []RestorePeriod{}, Backups: []StoredBackup{}}
 		if a.Err != nil {
 			if a.Name == own {
-				return BackupList{}, inRepository(s, a.Err)
+				return BackupList{}, (&openArchive{Archive: a, exists: true, setup: s}).checkPresent(ctx, ha.Backups{})
 			}
 			out.Problem = a.Err.Error()
 		}

@@ -12,11 +12,15 @@ import (
 )
 
 // ageOf returns a metric with the time since an event in the cluster's backups. The function returns
-// Unix nanoseconds, or 0 if the event has not happened.
+// Unix nanoseconds, or 0 if the event has not happened. An event in the future has a negative age, unless the clocks differ only slightly.
 func ageOf(name, help string, when func(*ha.Backups) int64) family {
 	return family{name: name, help: help, kind: prometheus.GaugeValue, collect: func(s *sample, add adder) {
 		if wall := when(&s.cluster.Backups); wall != 0 {
-			add(max(0, time.Since(time.Unix(0, wall)).Seconds()))
+			age := time.Since(time.Unix(0, wall))
+			if age > -time.Minute {
+				age = max(0, age)
+			}
+			add(age.Seconds())
 		}
 	}}
 }

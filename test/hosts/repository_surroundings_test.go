@@ -35,6 +35,11 @@ func TestBackupsInAnUntidyEnvironment(t *testing.T) {
 	n.sees(primary, "gausskit backup list", "cannot read the archive 1")
 	n.enter(primary, "gausskit backup verify")
 
+	// The member's own queries outlast this timeout.
+	n.query("ALTER DATABASE postgres SET statement_timeout = 1")
+	n.enter(primary, "gausskit backup")
+	n.query("ALTER DATABASE postgres RESET statement_timeout")
+
 	// The start of a backup waits for the checkpointer, which is suspended until the timeout has passed.
 	n.query("ALTER ROLE postgres SET statement_timeout = '3s'")
 	checkpointer := strings.TrimSpace(n.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"))

@@ -243,7 +243,7 @@ func TestRepositoryWithProbackup(t *testing.T) {
 	n.query("INSERT INTO steps VALUES (2)")
 	target := n.query("SELECT now()")
 	n.query("INSERT INTO steps VALUES (3)")
-	n.archiveAll("xlog")
+	n.awaitRecoveryPoint()                                                                                  // the restore needs no other switch of the WAL
 	n.enter(first, "cd /mnt/backup/orders; ls terms/*; test ! -e replaced; test $(ls terms/* | wc -l) = 2") // one for each primary
 	n.loseEverything()
 	n.restoreToTime(target)
@@ -263,6 +263,13 @@ func TestRepositoryWithProbackup(t *testing.T) {
 	}
 	n.enter(n.awaitFullRedundancy(), "gausskit backup verify")
 	n.interruptBackups()
+}
+
+// awaitRecoveryPoint waits until the status vouches for all commits so far.
+func (n *newcomer) awaitRecoveryPoint() {
+	n.Helper()
+	now := time.Now().UnixNano()
+	n.Until("a later recovery point", func() bool { return n.clusterStatus(n.Hosts[0]).Backups.RecoveryPoint.Time > now })
 }
 
 // interruptBackups kills an exclusive backup of openGauss, and cuts the power of all hosts during the next one.

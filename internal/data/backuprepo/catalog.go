@@ -27,6 +27,10 @@ type Archive struct {
 	Written time.Time
 	// Err says why the archive's catalog cannot be read. Its backups are then unknown, and Backups is empty.
 	Err error
+	// Owners has the addresses of the members that may change the archive. It is empty until a primary has recorded them.
+	Owners []string
+
+	walID string // pgBackRest's directory for the WAL of the database
 }
 
 // Backup is a backup that its tool has finished.
@@ -35,7 +39,7 @@ type Backup struct {
 	Full       bool
 	Start, End time.Time // End is rounded up to a whole second
 	Size       int64     // of the restored database, in bytes
-	StartLSN   ha.LSN    // only from gs_probackup
+	StartLSN   ha.LSN
 	EndLSN     ha.LSN
 	EndSegment string
 	Note       Note
@@ -43,6 +47,8 @@ type Backup struct {
 	// Omitted lists the locations of the tablespaces that the backup lacks. Such a backup cannot be restored.
 	Omitted  string
 	external string // gs_probackup's list of the directories that it has copied besides the data directory
+	parent   string // the label of the backup on which an incremental one depends
+	owners   string // pgBackRest's ownersAnnotation
 
 	// [Tool.ReadWAL] sets the following fields.
 
@@ -68,13 +74,20 @@ func parseNote(text string) (n Note) {
 	return n
 }
 
-func (c Catalog) sorted() Catalog {
+// sorted orders the archives by age, and the backups of each with a function.
+func (c Catalog) sorted(compare func(x, y Backup) int) Catalog {
 	for _, a := range c {
-		slices.SortFunc(a.Backups, func(x, y Backup) int { return cmp.Or(x.Start.Compare(y.Start), cmp.Compare(x.Label, y.Label)) })
+		slices.SortFunc(a.Backups, compare)
 	}
 	slices.SortFunc(c, func(x, y Archive) int { return cmp.Or(x.began().Compare(y.began()), cmp.Compare(x.Name, y.Name)) })
 	return c
 }
+
+func byLabel(x, y Backup) int { return cmp.Compare(x.Label, y.Label) }
+
+func byDate(x, y Backup) int { return cmp.Or(x.Start.Compare(y.Start), byLabel(x, y)) }
+
+func byPosition(x, y Backup) int { return cmp.Or(cmp.Compare(x.EndLSN, y.EndLSN), byDate(x, y)) }
 
 // unreadable returns the error of an archive whose catalog cannot be read.
 func unreadable(name string, cause error) Archive {
@@ -161,7 +174,7 @@ func (a Archive) segmentSize() ha.LSN {
 // archived, and the history of the last timeline that has a segment.
 func (a *Archive) trace(files map[string]time.Time, history []pgformat.Branch) {
 	size := a.segmentSize()
-	last := lastTimeline(files)
+	w := walPath{size, lastTimeline(files), history}
 	newest := ""
 	a.Written = a.Latest().End
 	for name, at := range files {
@@ -169,29 +182,21 @@ func (a *Archive) trace(files map[string]time.Time, history []pgformat.Branch) {
 			newest, a.Written = max(newest, name), later(a.Written, at)
 		}
 	}
-	nameAt := func(at ha.LSN) string { // the segment of a switch is read from the new timeline
-		if i := slices.IndexFunc(history, func(b pgformat.Branch) bool { return at/size < ha.LSN(b.End)/size }); i >= 0 {
-			return restore.SegmentAt(history[i].TLI, at, size)
-		}
-		return restore.SegmentAt(last, at, size)
-	}
 	var end ha.LSN // the first missing segment after the previous backup
 	var until time.Time
 	for i := range a.Backups {
 		b := &a.Backups[i]
-		timeline := timelineOf(b.EndSegment)
-		inHistory := slices.ContainsFunc(history, func(h pgformat.Branch) bool { return h.TLI == timeline && b.EndLSN <= ha.LSN(h.End) })
-		b.Until, b.Abandoned = b.End, timeline < last && len(history) > 0 && !inHistory
+		b.Until, b.Abandoned = b.End, w.abandons(*b)
 		if b.Abandoned {
 			continue
 		}
 		if from := (b.EndLSN - 1) / size * size; from >= end {
-			for end, until = from, (time.Time{}); !files[nameAt(end)].IsZero(); end += size {
-				until = files[nameAt(end)]
+			for end, until = from, (time.Time{}); !files[w.nameAt(end)].IsZero(); end += size {
+				until = files[w.nameAt(end)]
 			}
-			until = later(until, files[nameAt(end)+".partial"]) // a restore reads the end of a timeline too
+			until = later(until, files[w.nameAt(end)+".partial"]) // a restore reads the end of a timeline too
 		}
-		b.Until, b.Gap = later(b.End, until), nameAt(end) < newest
+		b.Until, b.Gap = later(b.End, until), w.nameAt(end) < newest
 	}
 }
 

@@ -137,15 +137,19 @@ func TestUnreadableArchiveKeepsItsError(t *testing.T) {
 
 func TestLabelsIncreaseInEveryZone(t *testing.T) {
 	for label, want := range map[string]string{
-		"20251231-235959F":                  "UTC0",
-		"20260101-000000F":                  "UTC0",
-		"20260101-080000F":                  "UTC-08:00:02",
-		"20251228-000000F_20260101-053000I": "UTC-05:30:02",
-		"20260131-000000F":                  "UTC0",
-		"unknown":                           "UTC0",
+		"20251231-235959F":                  "20260101-000000",
+		"20260101-000000F":                  "20260101-000000",
+		"20260101-080000F":                  "20260101-080002",
+		"20251228-000000F_20260101-053000I": "20260101-053002",
+		"20310131-000000F":                  "20310131-000002",
+		"backup.info":                       "20260101-000000",
 	} {
-		if got := labelZone(Archive{Backups: []Backup{{Label: label}}}, onDay(1)); got != want {
-			t.Errorf("the zone after the backup %s is %s, want %s", label, got, want)
+		zone, err := time.LoadLocationFromTZData("", zoneFile(labelOffset([]string{label}, onDay(1))))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := onDay(1).In(zone).Format("20060102-150405"); got != want {
+			t.Errorf("the local time after the backup %s is %s, want %s", label, got, want)
 		}
 	}
 }
@@ -169,6 +173,7 @@ func TestDue(t *testing.T) {
 		`scheduled" true`:            func(_ *Backup, n *Needs) { n.Full = every(2) },
 		`scheduled" false`:           func(_ *Backup, n *Needs) { n.Incremental = every(2) },
 		`upgraded" true`:             func(_ *Backup, n *Needs) { n.Note.Version++ },
+		`in the future" true`:        func(b *Backup, _ *Needs) { b.End = onDay(30) },
 		`needs" true`:                func(b *Backup, _ *Needs) { b.Abandoned = true },
 		`verification failed" true`:  func(_ *Backup, n *Needs) { n.Unusable = onDay(2) },
 		`lacks WAL`:                  func(b *Backup, _ *Needs) { b.Gap = true },
@@ -189,6 +194,7 @@ func TestVerificationDue(t *testing.T) {
 		{}: true,
 		{Verified: ha.VerifiedBackup{At: onDay(1).UnixNano()}}: true, // in another repository
 		{Verified: ha.VerifiedBackup{At: onDay(3).UnixNano()}}: false,
+		{Verified: ha.VerifiedBackup{At: onDay(9).UnixNano()}}: true, // by a wrong clock
 		{Failed: ha.BackupFailure{At: onDay(3).UnixNano()}}:    true,
 		{Failed: ha.BackupFailure{At: onDay(5).UnixNano()}}:    false,
 	} {
@@ -214,8 +220,8 @@ func TestExpiryKeepsTheRetentionPeriod(t *testing.T) {
 	if current.Outlived(current, 1, onDay(99)) || former.Outlived(Archive{Name: "2"}, 1, onDay(99)) {
 		t.Error("the only archive with backups would be deleted")
 	}
-	if got := current.neededFulls(7, onDay(30)); got != 2 {
-		t.Errorf("neededFulls() = %d, want 2", got)
+	if got := current.NeededFulls(7, onDay(30), time.Time{}); got != 2 {
+		t.Errorf("NeededFulls() = %d, want 2", got)
 	}
 }
 

@@ -7,5 +7,6 @@
 // A repository has one directory for each cluster name, and in it one archive for each database that the
 // cluster has had: a stanza of pgBackRest, or an instance of gs_probackup. The archive's name is derived from
 // the data directory whenever it is used. A restored or upgraded database therefore starts a new archive
-// without any change of the configuration, and no database can write to the archive of another.
+// without any change of the configuration, and no database can write to the archive of another. A clone
+// has the same database, and is kept out by the archive's list of owners.
 package backuprepo

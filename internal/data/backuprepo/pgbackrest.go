@@ -82,7 +82,7 @@ func (p pgBackRest) Script() string {
 	for _, variable := range p.command().Env {
 		text += "export " + quote.Shell(variable) + "\n"
 	}
-	return text + "run() { exec " + quote.Shell(p.Program) + ` --no-config --stanza="$archive" "$@"; }
+	return text + `run() { [ "${1-}" != archive-push ] || permitted; exec ` + quote.Shell(p.Program) + ` --no-config --stanza="$archive" "$@"; }
 [ "${1-}" = archive-push ] || run "$@"
 ` + p.scriptTail()
 }
@@ -122,21 +122,22 @@ func (p pgBackRest) List(ctx context.Context) (Catalog, error) {
 
 // stanzaInfo is an element of the output of "pgbackrest info".
 type stanzaInfo struct {
-	Name string
-	Repo []struct {
+	Name    string
+	Archive []struct{ ID string }
+	Repo    []struct {
 		Status struct {
 			Code    int
 			Message string
 		}
 	}
 	Backup []struct {
-		Label, Type string
-		Error       bool
-		Annotation  map[string]string
-		Archive     struct{ Stop string }
-		Info        struct{ Size int64 }
-		LSN         struct{ Stop ha.LSN }
-		Timestamp   struct{ Start, Stop int64 }
+		Label, Type, Prior string
+		Error              bool
+		Annotation         map[string]string
+		Archive            struct{ Stop string }
+		Info               struct{ Size int64 }
+		LSN                struct{ Start, Stop ha.LSN }
+		Timestamp          struct{ Start, Stop int64 }
 	}
 }
 
@@ -162,7 +163,14 @@ func parseInfo(text []byte) (all Catalog, err error) {
 		}
 		for _, b := range s.Backup {
 			a.Backups = append(a.Backups, Backup{Label: b.Label, Full: b.Type == "full", Size: b.Info.Size, Note: parseNote(b.Annotation[annotation]),
-				Start: time.Unix(b.Timestamp.Start, 0), End: time.Unix(b.Timestamp.Stop+1, 0), EndLSN: b.LSN.Stop, EndSegment: b.Archive.Stop, Damaged: b.Error})
+				Start: time.Unix(b.Timestamp.Start, 0), End: time.Unix(b.Timestamp.Stop+1, 0), EndLSN: b.LSN.Stop, EndSegment: b.Archive.Stop,
+				Damaged: b.Error, StartLSN: b.LSN.Start, parent: b.Prior, owners: b.Annotation[ownersAnnotation]})
+			if owners := b.Annotation[ownersAnnotation]; owners != "" {
+				a.Owners = strings.Split(owners, ",")
+			}
+		}
+		for _, wal := range s.Archive {
+			a.walID = wal.ID
 		}
 		if failure != nil {
 			a = unreadable(s.Name, failure)
@@ -171,7 +179,7 @@ func parseInfo(text []byte) (all Catalog, err error) {
 			all = append(all, a)
 		}
 	}
-	return all.sorted(), nil
+	return all.sorted(byLabel), nil // unlike the dates, the labels always increase
 }
 
 // files returns the modification times of the files below a directory of the repository.
@@ -212,16 +220,23 @@ func (p pgBackRest) ReadWAL(ctx context.Context, a *Archive) error {
 		if path.Base(file) != wanted {
 			continue
 		}
-		text, err := p.run(ctx, shortTimeout, p.command("repo-get", file))
-		if err == nil {
-			history, err = pgformat.ParseHistory(string(text))
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", file, err)
+		if history, err = p.readHistory(ctx, file); err != nil {
+			return err
 		}
 	}
 	a.trace(segments, history)
 	return nil
+}
+
+func (p pgBackRest) readHistory(ctx context.Context, file string) (history []pgformat.Branch, err error) {
+	text, err := p.run(ctx, shortTimeout, p.command("repo-get", file))
+	if err == nil {
+		history, err = pgformat.ParseHistory(string(text))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return history, nil
 }
 
 func (p pgBackRest) Create(ctx context.Context, archive string) error {
@@ -258,36 +273,13 @@ func (p pgBackRest) Backup(ctx context.Context, archive string, full bool, note 
 	if full {
 		kind = "--type=full"
 	}
-	earlier, err := readArchive(ctx, p, archive)
+	zone, err := p.labelZone(ctx, archive)
 	if err != nil {
 		return err
 	}
 	cmd := p.command("--stanza="+archive, kind, "--annotation="+annotation+"="+note.String(), "backup")
-	cmd.Env = append(cmd.Env, "TZ="+labelZone(earlier, time.Now()), withoutTimeouts(note.Version))
+	cmd.Env = append(cmd.Env, zone, withoutTimeouts(note.Version))
 	return p.stream(ctx, out, cmd)
-}
-
-// labelZone returns the time zone for the next backup. The tool labels a backup with the local time, and refuses a label
-// that is not later than all others. The zone is therefore UTC on every host, unless a label is ahead of UTC because
-// the tool ran in the host's zone. It is then just far enough to the east.
-func labelZone(a Archive, now time.Time) string {
-	const layout = "20060102-150405"
-	var ahead time.Duration
-	for _, b := range a.Backups {
-		own := b.Label[strings.LastIndex(b.Label, "_")+1:] // an incremental backup's label begins with that of the full one
-		if at, err := time.Parse(layout, strings.TrimRight(own, "FDI")); err == nil {
-			ahead = max(ahead, at.Sub(now))
-		}
-	}
-	offset := ahead + 2*time.Second
-	if ahead == 0 || offset >= day { // no zone is that far east
-		return "UTC0"
-	}
-	return "UTC-" + time.Time{}.Add(offset).Format(time.TimeOnly)
-}
-
-func (p pgBackRest) Expire(ctx context.Context, archive string) error {
-	return p.each(ctx, longTimeout, archive, "expire")
 }
 
 func (p pgBackRest) Delete(ctx context.Context, archive string) error {

@@ -51,6 +51,8 @@ func (a Archive) Due(n Needs, now time.Time) (reason string, full bool) {
 		return "the database has no backup", true
 	case last.Omitted != "" || lastFull.Omitted != "":
 		return "the last backup lacks a tablespace", true
+	case last.isFuture(now) || lastFull.isFuture(now):
+		return "the last backup is dated in the future", true
 	case n.Full(lastFull.Start, now):
 		return "a full backup is scheduled", true
 	case last.Note.Version != n.Note.Version && last.Note != (Note{}):
@@ -77,7 +79,9 @@ func (a Archive) VerificationDue(schedule Schedule, results ha.Backups, now time
 		return false
 	}
 	verified := time.Unix(0, max(results.Verified.At, results.Failed.At))
-	if verified.Before(a.Backups[0].Start) || (results.Failed.At != 0 && verified.Before(last.End.Add(-time.Second))) {
+	isOutdated := results.Failed.At != 0 && verified.Before(last.End.Add(-time.Second)) && !last.isFuture(now)
+	isForeign := !slices.ContainsFunc(a.Backups, func(b Backup) bool { return !verified.Before(b.Start) || b.isFuture(now) })
+	if isOutdated || isForeign || verified.After(now.Add(ClockTolerance)) {
 		verified = time.Time{}
 	}
 	return schedule(verified, now)
@@ -93,25 +97,12 @@ func Verifier(s *ha.ClusterStatus) ha.MemberID {
 	return s.Primary
 }
 
-// neededFulls returns the number of full backups that cover a retention period: those in it, and the last complete one before it.
-func (a Archive) neededFulls(days int, now time.Time) (count int) {
-	for _, b := range slices.Backward(a.Backups) {
-		if !b.Full {
-			continue
-		}
-		count++
-		if b.Omitted == "" && b.End.Before(now.AddDate(0, 0, -days)) {
-			break
-		}
-	}
-	return count
-}
-
 // Outlived reports whether the archive of a former database can be deleted: it has received nothing within the retention
 // period, and the current archive covers that period. The longer of both archives' periods applies. A database that kept
 // running beside the current one is not a former one: the current one may be only a drill. Without [Tool.ReadWAL], only a false result is final.
+// It also applies to [Maintainer.Remnants].
 func (a Archive) Outlived(current Archive, days int, now time.Time) bool {
-	if a.Name == current.Name || len(a.Backups) == 0 || len(current.Backups) == 0 {
+	if a.Name == current.Name || a.Err != nil || len(current.Backups) == 0 {
 		return false
 	}
 	start := now.AddDate(0, 0, -max(days, a.Latest().Note.Days))

@@ -45,6 +45,7 @@ func (p probackup) command(name, archive string, args ...string) command.Cmd {
 const archiveScript = `[ ! -e "$3" ] || archive=$archive-$(tr -cd 0-9- <"$3")
 file=$home/wal/$archive/$2.gz terms=$home/terms/$archive term=0
 [ -d "$home/wal/$archive" ] || { echo "$home/wal/$archive does not exist; the primary creates it before the first backup"; exit 1; }
+permitted
 part=$(mktemp "$home/wal/$archive/.part-XXXXXXXX")
 trap 'rm -f "$part"' EXIT
 [ ! -s term_file ] || term=$(($(od -An -N4 -tu4 term_file)))
@@ -76,9 +77,11 @@ func (p probackup) Script() string {
 	return p.scriptHead() + "unset LD_LIBRARY_PATH\nhome=" + quote.Shell(p.path()) + "\nrun() {\n" + archiveScript + "}\n" + p.scriptTail()
 }
 
-// listScript prints the input of parseControls. It adds a line with outerKey for each tablespace of a backup that is not
-// in the backup's data directory.
-const listScript = `[ -e "$1" ] || exit 0; cd "$1"; [ -e backups ] || exit 0; cd backups
+// listScript prints the input of parseControls. It adds a line with ownersKey for each owner of an archive, and one with
+// outerKey for each tablespace of a backup that is not in the backup's data directory.
+const listScript = `[ -e "$1" ] || exit 0; cd "$1"; [ -e backups ] || exit 0
+for file in ` + ownersKey + `/*; do [ ! -f "$file" ] || sed "s|^|` + ownersKey + `:${file##*/} |" "$file"; done
+cd backups
 find . -maxdepth 3 -size +0 \( -name pg_probackup.conf -o -name backup.control \) -exec grep -H '' {} +
 for map in ./*/*/database/tablespace_map; do
 	{ cat "$map" 2>/dev/null || [ ! -e "$map" ] || echo "0 (unreadable tablespace_map)"; } | while read -r oid location; do
@@ -98,19 +101,30 @@ func (p probackup) List(ctx context.Context) (Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	return parseControls(string(out)), nil
+	all := parseControls(string(out))
+	for _, a := range all {
+		// The positions come second, because those of a replaced primary can be ahead of its successor's.
+		if len(a.Future(time.Now())) > 0 {
+			slices.SortFunc(a.Backups, byPosition)
+		}
+	}
+	return all, nil
 }
 
 // parseControls reads the lines of a catalog's control files, each as ./INSTANCE/BACKUP/FILE:KEY = VALUE.
 func parseControls(text string) Catalog {
 	archives, controls := map[string]Archive{}, map[[2]string]map[string]string{}
+	owners := map[string][]string{}
 	for line := range strings.Lines(text) {
 		file, setting, _ := strings.Cut(line, ":")
+		if archive, address, ok := strings.Cut(strings.TrimSpace(setting), " "); ok && file == ownersKey {
+			owners[archive] = append(owners[archive], address)
+		}
 		parts := strings.Split(strings.TrimPrefix(file, "./"), "/")
 		if !archiveName.MatchString(parts[0]) {
 			continue
 		}
-		archives[parts[0]] = Archive{Name: parts[0]}
+		archives[parts[0]] = Archive{Name: parts[0], Owners: owners[parts[0]]}
 		if key, value, ok := strings.Cut(setting, "="); ok && len(parts) == 3 {
 			id := [2]string(parts)
 			if controls[id] == nil {
@@ -136,11 +150,11 @@ func parseControls(text string) Catalog {
 		from, _ := ha.ParseLSN(c["start-lsn"])                 // only for RecycleTracking
 		a := archives[id[0]]
 		a.Backups = append(a.Backups, Backup{Label: id[1], Full: c["backup-mode"] == "FULL", Size: size, Note: parseNote(c["note"]),
-			Omitted: omittedBy(c), external: c["external-dirs"], StartLSN: from,
+			Omitted: omittedBy(c), external: c["external-dirs"], StartLSN: from, parent: c["parent-backup-id"],
 			Start: start, End: end.Add(time.Second), EndLSN: lsn, EndSegment: restore.SegmentAt(uint32(timeline), lsn-1, gaussSegmentSize)})
 		archives[id[0]] = a
 	}
-	return Catalog(slices.Collect(maps.Values(archives))).sorted()
+	return Catalog(slices.Collect(maps.Values(archives))).sorted(byDate)
 }
 
 // omittedBy returns [Backup].Omitted for the lines of one backup.
@@ -190,7 +204,11 @@ func (p probackup) Create(ctx context.Context, archive string) error {
 
 func (p probackup) Backup(ctx context.Context, archive string, full bool, note Note, out io.Writer) error {
 	take := func(mode string) error { return p.takeComplete(ctx, archive, mode, note, out) }
-	if !full {
+	a, err := readArchive(ctx, p, archive)
+	if err != nil {
+		return err
+	}
+	if !full && len(a.Future(time.Now())) == 0 { // the tool chooses the parent by date
 		err := take("PTRACK")
 		if err == nil || ctx.Err() != nil {
 			return err
@@ -230,35 +248,28 @@ func (p probackup) takeComplete(ctx context.Context, archive, mode string, note 
 	if failure == nil {
 		return nil
 	}
-	_, err = p.run(context.WithoutCancel(ctx), shortTimeout, p.command("delete", archive, "-i", taken.Label))
-	if err != nil {
+	if err := p.DeleteBackup(context.WithoutCancel(ctx), archive, taken.Label); err != nil {
 		return fmt.Errorf("the backup %s is not known to be complete: %w; cannot delete it: %w", taken.Label, failure, err)
 	}
 	return fmt.Errorf("discarded the new backup: %w", failure)
 }
 
-func (p probackup) Expire(ctx context.Context, archive string) error {
-	a, err := readArchive(ctx, p, archive)
-	if err != nil {
-		return err
-	}
-	// The tool's own window would delete the backup from which the start of the period is restored.
-	keep := fmt.Sprint("--retention-redundancy=", max(1, a.neededFulls(p.Days, time.Now())))
+func (p probackup) Expire(ctx context.Context, archive string, fulls int) error {
+	keep := fmt.Sprint("--retention-redundancy=", fulls)
 	for _, args := range [][]string{{"--status=ERROR"}, {"--delete-expired", "--delete-wal", keep}} {
 		if _, err := p.run(ctx, longTimeout, p.command("delete", archive, args...)); err != nil {
 			return err
 		}
 	}
 	const tidy = `cd "$1"; find "wal/$2" -name '.part-*' -mtime +0 -delete; [ ! -d replaced ] || find replaced -type f -mtime "+$3" -delete`
-	_, err = p.shell(ctx, longTimeout, tidy, p.path(), archive, strconv.Itoa(p.Days))
+	_, err := p.shell(ctx, longTimeout, tidy, p.path(), archive, strconv.Itoa(p.Days))
 	return err
 }
 
+// Delete does not use the tool's del-instance, which cannot be repeated. It begins with the control files, so that no incomplete backup is listed.
 func (p probackup) Delete(ctx context.Context, archive string) error {
-	if _, err := p.shell(ctx, shortTimeout, `rm -rf "$1"`, p.path("terms", archive)); err != nil {
-		return err
-	}
-	_, err := p.run(ctx, longTimeout, p.command("del-instance", archive))
+	const script = `cd "$1"; rm -f "backups/$2"/*/backup.control; rm -rf "terms/$2" "` + ownersKey + `/$2" "backups/$2" "wal/$2"`
+	_, err := p.shell(ctx, longTimeout, script, p.path(), archive)
 	return err
 }
 

@@ -69,8 +69,8 @@ func TestIncompleteBackupIsNotRestorable(t *testing.T) {
 	if _, b, err := (Catalog{a}).Choose(Target{Time: onDay(12)}); b.Label != "b1" {
 		t.Errorf("Choose() = %q, %v, want the complete backup b1", b.Label, err)
 	}
-	if got := a.neededFulls(2, onDay(20)); got != 3 {
-		t.Errorf("neededFulls() = %d, want 3, which includes the complete backup", got)
+	if got := a.NeededFulls(2, onDay(20), time.Time{}); got != 3 {
+		t.Errorf("NeededFulls() = %d, want 3, which includes the complete backup", got)
 	}
 	never := func(time.Time, time.Time) bool { return false }
 	if reason, full := a.Due(Needs{Full: never, Incremental: never, Note: a.Latest().Note}, onDay(11)); reason == "" || !full {

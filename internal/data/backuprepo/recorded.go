@@ -4,6 +4,7 @@
 package backuprepo
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,6 +29,14 @@ func (s Setup) CheckRecorded(a Archive, recorded ha.Backups) error {
 	if slices.ContainsFunc(a.Backups, func(b Backup) bool { return b.Label == label || b.End.After(taken) }) {
 		return nil
 	}
-	return fmt.Errorf("this member does not find the cluster's backups there: backup %s is missing; "+
-		"mount the shared directory or, if the backups are lost, run gausskit backup --start-over on the primary's host", label)
+	return Absent("backup " + label)
+}
+
+// ErrAbsent means that the repository lacks what the cluster has written to it.
+var ErrAbsent = errors.New("this member does not find the cluster's backups there")
+
+// Absent returns an error that matches [ErrAbsent], and names the missing backup or archive.
+func Absent(what string) error {
+	return fmt.Errorf("%w: %s is missing; "+
+		"mount the shared directory or, if the backups are lost, run gausskit backup --start-over on the primary's host", ErrAbsent, what)
 }

@@ -29,6 +29,7 @@ type Setup struct {
 	S3       S3
 	Cluster  string
 	Days     int // the retention period
+	Member   Claimant
 
 	Program         string // the absolute path of the tool
 	BinDir          string // has the server's programs
@@ -46,18 +47,36 @@ type Tool interface {
 	List(ctx context.Context) (Catalog, error)
 	// ReadWAL adds the archived segments to an archive, and marks its abandoned backups. It lists every file.
 	ReadWAL(ctx context.Context, a *Archive) error
-	// Create creates the archive for the local database.
-	Create(ctx context.Context, archive string) error
+	// Reach says how far a restore of an archive gets. It lists only the WAL since the last backup.
+	Reach(ctx context.Context, a Archive, seen *Listings) (Reach, error)
 	// Backup backs up the local server, and copies the tool's output to out.
 	Backup(ctx context.Context, archive string, full bool, note Note, out io.Writer) error
-	// Expire deletes the backups and the WAL that the retention period does not need.
-	Expire(ctx context.Context, archive string) error
-	// Delete removes an archive.
-	Delete(ctx context.Context, archive string) error
 	// Restore returns the commands that restore a backup, as [ha.Restore].Choose does.
 	Restore(ctx context.Context, archive, backup string) (run []string, walCommand string, env []string, err error)
 	// Script returns the content of [Setup.ScriptFile]. It can contain credentials.
 	Script() string
+
+	Maintainer
+}
+
+// Maintainer creates, repairs and deletes the contents of a repository.
+type Maintainer interface {
+	// Create creates the archive for the local database.
+	Create(ctx context.Context, archive string) error
+	// SetOwners records [Archive].Owners, unless they are current. pgBackRest needs a backup for that.
+	SetOwners(ctx context.Context, a Archive, owners []string) error
+	// LostFiles returns the missing files without which the tool cannot use an archive that has backups.
+	LostFiles(ctx context.Context, a Archive) ([]string, error)
+	// Repair creates those files again for the local database.
+	Repair(ctx context.Context, archive string, lost []string) error
+	// Expire keeps a number of full backups, and deletes the earlier backups and their WAL.
+	Expire(ctx context.Context, archive string, fulls int) error
+	// DeleteBackup deletes a backup, and those that depend on it.
+	DeleteBackup(ctx context.Context, archive, label string) error
+	// Delete removes an archive, or what an interrupted call has left of it.
+	Delete(ctx context.Context, archive string) error
+	// Remnants returns the archives that may be left from an interrupted Delete, with only their Name and Written.
+	Remnants(ctx context.Context, c Catalog) (Catalog, error)
 }
 
 // Tool returns the tool for the kind of database.
@@ -133,7 +152,7 @@ func (s Setup) Archive() (string, error) {
 // scriptHead begins a script, and sets its variable "archive" to the system identifier.
 func (s Setup) scriptHead() string {
 	return "# gausskit writes this file from backupRepository in the member file.\nset -eu\n" +
-		"archive=$(od -An -N8 -tu8 " + quote.Shell(filepath.Join(s.DataDir, "global", "pg_control")) + ")\narchive=${archive##* }\n"
+		"archive=$(od -An -N8 -tu8 " + quote.Shell(filepath.Join(s.DataDir, "global", "pg_control")) + ")\narchive=${archive##* }\n" + s.permitFunction()
 }
 
 // errorFile is the file in the run directory with the output of the last archive command, if that has failed.

@@ -42,7 +42,7 @@ func TestInterruptedStanzaIsCreatedAgain(t *testing.T) {
 	if s.Tool().Create(ctx, name) == nil {
 		t.Fatal("Create() has replaced the WAL of a backup")
 	}
-	testkit.Must(t, os.Remove(label), s.Tool().Create(ctx, name), s.Tool().Expire(ctx, name))
+	testkit.Must(t, os.Remove(label), s.Tool().Create(ctx, name), s.Tool().Expire(ctx, name, 1))
 	hasArchives(1)
 	testkit.Must(t, s.Tool().Delete(ctx, name))
 	hasArchives(0)

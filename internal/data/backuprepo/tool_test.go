@@ -14,13 +14,15 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func setupIn(t *testing.T, dataDir string) backuprepo.Setup {
 	dir := filepath.Join(t.TempDir(), "it's 100% $odd")
 	testkit.Must(t, os.Mkdir(dir, 0o700))
-	return backuprepo.Setup{Location: backuprepo.Location{Path: dir}, Cluster: "orders", Days: 1, DataDir: dataDir, RunDir: dir, Port: 1, Env: []string{"PATH=" + os.Getenv("PATH")}}
+	return backuprepo.Setup{Location: backuprepo.Location{Path: dir}, Cluster: "orders", Member: backuprepo.Claimant{Address: "h:5432"},
+		Days: 1, DataDir: dataDir, RunDir: dir, Port: 1, Env: []string{"PATH=" + os.Getenv("PATH")}}
 }
 
 func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
@@ -44,7 +46,14 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 		t.Fatalf("without an archive, the script returns %v and records %v, want errors", err, s.ArchiveError())
 	}
 	name, err := s.Archive()
-	testkit.Must(t, err, os.MkdirAll(filepath.Join(s.Home().Path, "wal", name), 0o700), push("first"), push("first"), setTerm(10), push("second"), s.ArchiveError())
+	testkit.Must(t, err, os.MkdirAll(filepath.Join(s.Home().Path, "wal", name), 0o700))
+	clone := s
+	clone.Member.Address = "another:5432"
+	testkit.Must(t, clone.Permit(name, atomicfile.Owner{}))
+	if err := push("of a clone"); err == nil || !strings.Contains(s.ArchiveError().Error(), "owns it") {
+		t.Fatalf("with the permit of another address, the script returns %v and records %v, want errors", err, s.ArchiveError())
+	}
+	testkit.Must(t, s.Permit(name, atomicfile.Owner{}), push("first"), push("first"), setTerm(10), push("second"), s.ArchiveError())
 	has := func(files, want string) {
 		t.Helper()
 		read := exec.CommandContext(t.Context(), "/bin/sh", "-c", "gzip -dc "+files)

@@ -194,6 +194,9 @@ func (r Records) NoteUnusable(ctx context.Context, cause error) error {
 	const longestCause = 400 // the cause is published in the store
 	return r.Update(ctx, func(b *ha.Backups, now time.Time) {
 		b.Failed = ha.BackupFailure{At: now.UnixNano(), Cause: fmt.Sprintf("%.*s", longestCause, cause.Error())}
+		if b.Verified.At > b.Failed.At { // it is from a wrong clock, and would hide the failure
+			b.Verified = ha.VerifiedBackup{}
+		}
 	})
 }
 

@@ -294,6 +294,30 @@ var alarmAdvice = append([]advice{ // read-only
 			"If the repository has lost its backups, run `gausskit backup --start-over` on the primary's host.",
 	},
 	{
+		code:     "archive-not-owned",
+		messages: []string{"the archive … belongs to other hosts (…), so this cluster writes nothing to it; …"},
+		do: "On a clone, set another `backupRepository.location`, or remove that block. If this cluster has replaced the hosts in the message, " +
+			"run `gausskit backup --take-over` on the primary's host.",
+	},
+	{
+		code:     "archive-damaged",
+		messages: []string{"the archive has lost …, so it cannot be used; …"},
+		do: "Remove the lifecycle rule or the job that deletes files in the repository. Then put the files back, or run `gausskit backup --start-over` " +
+			"on the primary's host, which creates them again and takes a full backup. An encrypted archive needs a new `location` instead.",
+	},
+	{
+		code:     "recovery-point-late",
+		messages: []string{"the recovery point does not advance: …", "a restore cannot reach the latest commits: …"},
+		do: "Correct the other alarms about the archive or the backups first. If the repository lacks a file for good, run " +
+			"`gausskit backup --full` on the primary's host. After a gap in the WAL, the primary takes a backup by itself.",
+	},
+	{
+		code:     "backup-in-future",
+		messages: []string{"backup … is dated …, which is in the future, so a restore to a time cannot use it; …"},
+		do: "Check the date on every host. If it is right, run `gausskit backup --drop-future` on the primary's host, which takes a full backup and " +
+			"then deletes those from the future. If the clocks are behind, correct them instead.",
+	},
+	{
 		code:     "setup-failed",
 		messages: []string{"cannot apply setup.roles and setup.databases: …"},
 		do:       "The message has the statement and the server's reason. Correct the member file or the database. The manager retries by itself.",

@@ -56,6 +56,8 @@ var causation = []struct { // read-only
 	effects codes
 }{
 	{codes{readiness.ArchiveUnreachable}, anyMember, codes{"archive-failing", "backup-failed"}},
+	{codes{"archive-not-owned", "archive-damaged"}, anyMember, codes{"archive-failing"}},
+	{codes{"archive-not-owned", "archive-damaged", "archive-failing", "backup-failed", "foreign-timeline"}, anyMember, codes{"recovery-point-late"}},
 	{codes{readiness.ArchiveUnreachable}, sameMember, codes{"not-streaming", cause.Unresponsive, cause.UpstreamFailed}},
 	{codes{"disk-full"}, sameMember, codes{"crash-loop", "probe-failed", "records-not-saved", cause.ActionFailed, readiness.DetachBlocked}},
 	{codes{"disk-full", "files-missing", "crash-loop", "database-replaced"}, sameMember, serverFails},
