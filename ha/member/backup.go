@@ -119,7 +119,11 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 	if !c.hasRepository() {
 		return c.programBackup().take(ctx, out, args)
 	}
-	if clock := c.compareClocks(ctx); clock.State == clocks.Wrong || (clock.Contradicted() && slices.Contains(args, dropFuture)) {
+	var clock clocks.Verdict
+	if source, err := c.clockSource(); err == nil { // the connection to the store reports the same error
+		clock = source.compareOnce(ctx, c.statusReader())
+	}
+	if clock.State == clocks.Wrong || (clock.Contradicted() && slices.Contains(args, dropFuture)) {
 		return refusal{fmt.Errorf("member: backup: %v, and a restore chooses a backup by its date; correct the clock", clock)}
 	}
 	return c.repositoryBackups().take(ctx, out, args)

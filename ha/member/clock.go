@@ -81,6 +81,21 @@ func servesOtherHosts(s *ha.MemberStatus) bool {
 	return s.Peer != "" && err == nil && (local(server) || !local(manager.Hostname()))
 }
 
+// compareOnce compares the clocks for a command that runs outside the manager.
+func (s clockSource) compareOnce(ctx context.Context, cluster statusReader) clocks.Verdict {
+	defer s.transport.CloseIdleConnections()
+	var status ha.ClusterStatus
+	var err error
+	if s.nodes == nil {
+		brief, cancel := context.WithTimeout(ctx, 3*time.Second)
+		defer cancel()
+		status, err = cluster.read(brief)
+	}
+	watch := clocks.NewWatch(string(s.name))
+	watch.Compare(ctx, s.transport, s.peers(nil, status.Members), err == nil)
+	return watch.Verdict()
+}
+
 // clockWatch keeps the verdict on this host's clock current, and raises an alarm while any host's clock differs.
 type clockWatch struct {
 	watch  *clocks.Watch
@@ -110,10 +125,10 @@ func (p clockWatch) run(ctx context.Context) {
 		p.node.Warn(alarmClockSkew, clocks.Describe(outliers))
 		if v := p.watch.Verdict(); v.Contradicted() && !suspended {
 			suspended = true
-			p.log.Warn("suspending scheduled switchovers, the end of pauses and the renewal of the certificate", zap.Stringer("reason", v))
+			p.log.Warn("suspending schedules, expiry and the renewal of the certificate", zap.Stringer("reason", v))
 		} else if v.MayExpire() && suspended {
 			suspended = false
-			p.log.Info("resuming scheduled switchovers, the end of pauses and the renewal of the certificate")
+			p.log.Info("resuming schedules, expiry and the renewal of the certificate")
 		}
 	}
 }

@@ -8,12 +8,15 @@ import "github.com/gausskit/gausskit/internal/message/cause"
 // alarms describes each alarm code. The text of a member's alarm follows the member's name.
 var alarms = map[string]string{ // read-only
 	"approval-needed":        "writes are blocked: a failover waits for approval",
+	"archive-damaged":        "the archive lacks a file that its backups need",
 	"archive-disabled":       "the restored cluster ignores archive settings that may refer to the original's archive",
 	"archive-failing":        "WAL archiving is failing",
+	"archive-not-owned":      "the cluster does not own its archive, and neither archives nor backs up",
 	"archive-unreachable":    "the WAL archive does not respond, and is skipped",
 	"archiving-differs":      "its archive settings differ from those of its upstream",
 	"auto-paused":            "automatic failover has paused itself after repeated failovers",
 	"backup-failed":          "a backup has failed, or the backup repository is unusable",
+	"backup-in-future":       "a backup is dated in the future",
 	"backup-unusable":        "the last verification of a backup failed",
 	"catalog-mismatch":       "its server may not match its system catalogs",
 	"certificate-expired":    "a certificate has expired",
@@ -73,6 +76,7 @@ var alarms = map[string]string{ // read-only
 	"probe-failed":           "a probe has failed, so it is not promoted",
 	"promotion-blocked":      "it could not be promoted",
 	"records-not-saved":      "its manager cannot save its copy of the cluster's records",
+	"recovery-point-late":    "the recovery point of the backups has fallen behind",
 	"rejoin-blocked":         "it could not restart or rejoin after a failover",
 	"rejoin-held":            "it keeps its data, and does not rejoin until an operator decides",
 	"rejoining":              "its data is being copied or rewound",
