@@ -67,7 +67,10 @@ func (n *newcomer) setAside() []string {
 	return found
 }
 
-// TestRestoreCommandWithOpenGauss follows the manual, and kills the command and the managers on the way.
+// TestRestoreCommand follows the manual on PostgreSQL, and kills the command and the managers on the way.
+func TestRestoreCommand(t *testing.T) { testRestoreCommand(t, "postgresql") }
+
+// TestRestoreCommandWithOpenGauss is like TestRestoreCommand.
 func TestRestoreCommandWithOpenGauss(t *testing.T) { testRestoreCommand(t, "opengauss") }
 
 func testRestoreCommand(t *testing.T, engine string) {
@@ -118,6 +121,9 @@ func testRestoreCommand(t *testing.T, engine string) {
 	}
 	n.query("INSERT INTO steps VALUES (5)")
 	n.healthy(n.Hosts...)
+	if engine == "postgresql" { // it is fast enough for another restore
+		n.restoreWithout(primary)
+	}
 
 	n.fromManual(third, "--discard")
 	if found := n.setAside(); found != nil {
@@ -125,6 +131,17 @@ func testRestoreCommand(t *testing.T, engine string) {
 	}
 	n.Expect(third, 3, "no former database", "restore", "--undo", "--yes")
 	n.hasSteps("1 2 3 5")
+}
+
+// restoreWithout restores an idle database to the present time while the host of its former primary is off.
+func (n *newcomer) restoreWithout(lost *host) {
+	others := n.Others(lost)
+	n.PowerOff(lost)
+	h := n.wholeAmong(others)
+	n.AwaitOutput(h, 3, "--without "+lost.Name, "restore", "--dry-run", "--to", "latest")
+	n.Expect(h, 0, "restored up to", "restore", "--yes", "--timeout="+n.Timeout.String(), "--without", lost.Name, "--to", time.Now().Format(time.RFC3339Nano))
+	n.Boot(lost)
+	n.healthy(n.Hosts...)
 }
 
 // TestRestoreReadsTheEndOfATimeline loses all hosts before a new primary has archived a segment. The restore runs
