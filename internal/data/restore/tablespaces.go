@@ -62,12 +62,21 @@ func usedLinks(except string) (all []string) {
 	return all
 }
 
+// asServerSees returns a path to the directory to which a result of usedLinks leads its server. A server in a container
+// has its own directory under the same path.
+func asServerSees(link string) string {
+	target, err := os.Readlink(link)
+	if err != nil || !filepath.IsAbs(target) {
+		return link
+	}
+	process, _, _ := strings.Cut(link, "/cwd/")
+	return filepath.Join(process, "root", target)
+}
+
 // usedTablespaces returns the tablespace directories of other running servers.
 func usedTablespaces(except string) (dirs []string) {
 	for _, link := range usedLinks(except) {
-		process, _, _ := strings.Cut(link, "/cwd/")
-		// A server in a container has its own directory under the same path.
-		if dir, err := os.Readlink(link); err == nil && sameFile(dir, filepath.Join(process, "root", dir)) {
+		if dir, err := os.Readlink(link); err == nil && sameFile(dir, asServerSees(link)) {
 			dirs = append(dirs, dir)
 		}
 	}
@@ -78,7 +87,7 @@ func usedTablespaces(except string) (dirs []string) {
 // InUse reports whether a running server, other than the one in dataDir, has its WAL or a tablespace
 // in dir.
 func InUse(dir, dataDir string) bool {
-	return slices.ContainsFunc(usedLinks(dataDir), func(link string) bool { return sameFile(dir, link) })
+	return slices.ContainsFunc(usedLinks(dataDir), func(link string) bool { return sameFile(dir, asServerSees(link)) })
 }
 
 // otherLinks returns the symbolic links among the files of a database that linksIn omits, such as a
