@@ -94,3 +94,32 @@ func TestDirectoryRepository(t *testing.T) {
 	s.expect(c.writes(), "SHOW server_encoding", "LATIN1")
 	s.must(d.writer.lost(t.Context(), c.writes(), d.writer.Rows()))
 }
+
+// TestRestoreInPod runs gausskit restore in a Pod, and then creates the resource again on its volumes, with new addresses.
+func TestRestoreInPod(t *testing.T) {
+	s := newGentleSite(t)
+	if !isInstalled("pgbackrest") {
+		t.Skip("pgBackRest is not installed")
+	}
+	const spec = "image: '" + backupImage + "', " + patient + ", " + mountsRepository +
+		", backupRepository: {location: /repository, retention: 1d, verify: 'off'}"
+	s.prepare()
+	d := s.create("orders", spec).load()
+	d.awaitBackup()
+	want, target := d.deleteAfterSwitchover()
+	t.Log(d.gausskit(d.standby().Name, "restore", "--yes", "--to", target.Format(time.RFC3339)))
+	d.settle()
+	d.everywhere(digest, want)
+	s.expect(d.writes(), digest, want)
+	s.must(d.writer.lost(t.Context(), d.writes(), d.writer.Rows()))
+	d.gausskit(d.primary().Name, "restore", "--discard", "--yes")
+	d.gausskit(d.primary().Name, "backup")
+
+	s.kubectl("delete", "gk", "orders", "--cascade=foreground")
+	c := s.create("orders", spec)
+	c.reports(api.Ready, "AcceptsWrites", "")
+	c.reports(api.Healthy, "Degraded", "--take-over")
+	c.gausskit(c.primary().Name, "backup", "--take-over")
+	c.settle()
+	s.expect(c.writes(), digest, want)
+}
