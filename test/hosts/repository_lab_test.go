@@ -30,6 +30,7 @@ type shareLab struct {
 	*lab
 	spare             *host
 	share, mountPoint string
+	serverKeys        []string
 	clocks            map[*host]*fakeclock.Clock
 	namespaces        map[*host]string // the ID of a process in each
 	mounted           map[*host]bool
@@ -38,7 +39,7 @@ type shareLab struct {
 const archiveTimeout = 6 * time.Second
 
 // newShareLab starts a cluster and its application, and waits for the first backup. Like newLab, it may return nil.
-func newShareLab(t *testing.T, members int, repositoryKeys string) *shareLab {
+func newShareLab(t *testing.T, members int, repositoryKeys string, serverKeys ...string) *shareLab {
 	bin := fixture.Postgres(t)
 	fixture.Programs(t, "pgbackrest", "unshare")
 	network := fixture.NewNetwork(t, members+1)
@@ -47,7 +48,7 @@ func newShareLab(t *testing.T, members int, repositoryKeys string) *shareLab {
 	}
 	t.Setenv("PATH", os.Getenv("PATH")+":"+bin.Dir)
 	network.Backoff, network.Pause = 500*time.Millisecond, 300*time.Millisecond
-	s := &shareLab{lab: &lab{Lab: network, system: gausskit{}}, share: network.Path("share"), mountPoint: network.Path("mnt"),
+	s := &shareLab{lab: &lab{Lab: network, system: gausskit{}}, share: network.Path("share"), mountPoint: network.Path("mnt"), serverKeys: serverKeys,
 		clocks: map[*host]*fakeclock.Clock{}, namespaces: map[*host]string{}, mounted: map[*host]bool{}}
 	s.Build(*prebuilt)
 	s.Explain = func() string { out, _ := s.Gausskit(s.Hosts[0], "status"); return out }
@@ -83,6 +84,9 @@ func (s *shareLab) configure(h *host, peers []*host, more string) {
 	}
 	server := fmt.Sprintf("server: {parameters: {archive_timeout: %v, shared_buffers: 16MB}, "+
 		"env: {LD_PRELOAD: {env: LD_PRELOAD}, GAUSSKIT_FAKE_CLOCK: {env: GAUSSKIT_FAKE_CLOCK}}, ", archiveTimeout)
+	for _, key := range s.serverKeys {
+		server += key + ", "
+	}
 	edits := []string{s.storeLine(), "store: {embedded: {peers: [" + strings.Join(list, ", ") + "]}}", "server: {", server, "settings:\n", patientSettings}
 	if len(peers) == 1 {
 		edits = append(edits, "{k: 1, quorum: true}", "{k: 0}")

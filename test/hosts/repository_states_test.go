@@ -20,7 +20,7 @@ import (
 
 // TestRecoveryPointFollowsTheRepository fails over, lets the database idle, and deletes a segment from the archive.
 func TestRecoveryPointFollowsTheRepository(t *testing.T) {
-	s := newShareLab(t, 3, "retention: 7d, verify: off")
+	s := newShareLab(t, 3, "retention: 7d, verify: off", "writeProbe: off") // the probe commits
 	if s == nil {
 		return
 	}
