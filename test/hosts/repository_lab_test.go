@@ -8,6 +8,7 @@ package hosts
 import (
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -37,6 +38,8 @@ type shareLab struct {
 }
 
 const archiveTimeout = 6 * time.Second
+
+var promisedLag = flag.Duration("promised-lag", 0, "the age of the recovery point that a -program before 0.6.0 promises, since it states none") // read-only
 
 // newShareLab starts a cluster and its application, and waits for the first backup. Like newLab, it may return nil.
 func newShareLab(t *testing.T, members int, repositoryKeys string, serverKeys ...string) *shareLab {
@@ -136,8 +139,12 @@ func (s *shareLab) check() (point time.Time, passes bool) {
 	cmd := s.Command(s.Hosts[0], "status", "--check", "-o", "json")
 	out, err := cmd.Output()
 	var status ha.ClusterStatus
-	if json.Unmarshal(out, &status) == nil && status.Backups.RecoveryPoint.Time != 0 {
+	switch {
+	case json.Unmarshal(out, &status) != nil:
+	case status.Backups.RecoveryPoint.Time != 0:
 		point = time.Unix(0, status.Backups.RecoveryPoint.Time)
+	case *promisedLag > 0 && status.Backups.Last != 0:
+		point = time.Now().Add(-*promisedLag)
 	}
 	return point, err == nil
 }
