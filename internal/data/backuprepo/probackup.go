@@ -233,7 +233,7 @@ func (p probackup) takeComplete(ctx context.Context, archive, mode string, note 
 		"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", "postgres", "-w")
 	cmd.Args = append(cmd.Args, externalOptions(required.tablespaces)...)
 	cmd.Env = []string{withoutTimeouts(note.Version)}
-	if err := p.stream(ctx, &externalWarningFilter{out: out}, cmd); err != nil {
+	if err := p.stream(ctx, &noiseFilter{out: out}, cmd); err != nil {
 		return err
 	}
 	now, err := readArchive(ctx, p, archive)

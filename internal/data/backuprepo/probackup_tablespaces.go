@@ -4,9 +4,7 @@
 package backuprepo
 
 import (
-	"bytes"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -98,28 +96,6 @@ func omittedTablespaces(locations, external []string) []string {
 	return slices.DeleteFunc(slices.Clone(locations), func(location string) bool {
 		return slices.ContainsFunc(external, func(dir string) bool { return engine.Within(location, dir) })
 	})
-}
-
-// externalWarningFilter copies the tool's output, except the warning that it prints for each result of externalOptions.
-type externalWarningFilter struct {
-	out     io.Writer
-	pending []byte // an incomplete line
-}
-
-func (f *externalWarningFilter) Write(p []byte) (int, error) {
-	f.pending = append(f.pending, p...)
-	end := bytes.LastIndexByte(f.pending, '\n') + 1
-	lines := f.pending[:end]
-	f.pending = f.pending[end:]
-	for line := range bytes.Lines(lines) {
-		if bytes.Contains(line, []byte("is in tablespace directory")) {
-			continue
-		}
-		if _, err := f.out.Write(line); err != nil {
-			return 0, err
-		}
-	}
-	return len(p), nil
 }
 
 // restoreFunctions are used by the result of restoreScript. The tool wants a location to be completely empty, which
