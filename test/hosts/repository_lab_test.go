@@ -71,7 +71,7 @@ func newShareLab(t *testing.T, members int, repositoryKeys string, serverKeys ..
 	s.spare, s.Hosts = s.Hosts[members], s.Hosts[:members]
 	s.Cleanup(func() { s.PowerOff(s.spare) })
 	for _, h := range s.Hosts {
-		s.configure(h, s.Hosts, "backupRepository: {location: "+s.mountPoint+", "+repositoryKeys+"}\n")
+		s.configure(h, s.Hosts, "http: {openRead: true}\nbackupRepository: {location: "+s.mountPoint+", "+repositoryKeys+"}\n")
 	}
 	s.Boot(s.Hosts...)
 	s.awaitPoint("the first backup", time.Now())
