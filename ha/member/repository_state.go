@@ -25,7 +25,7 @@ const (
 
 var (
 	errNotOwned  = errors.New("belongs to other hosts")
-	errLostFiles = errors.New("has lost")
+	errLostFiles = errors.New("the archive has lost")
 )
 
 // checkPresent returns an error unless the archive is readable, and is the one that the cluster has used. A repository
@@ -37,7 +37,7 @@ func (a *openArchive) checkPresent(ctx context.Context, recorded ha.Backups) err
 	case len(lost) > 1 && !a.exists: // a backup has written below the mount point after the share was lost
 		err = backuprepo.Absent("archive " + a.Name)
 	case len(lost) > 0:
-		err = fmt.Errorf("the archive %w %s, so it cannot be used; find out what deletes files there, such as a lifecycle rule, "+
+		err = fmt.Errorf("%w %s, so it cannot be used; find out what deletes files there, such as a lifecycle rule, "+
 			"and then put them back, or run gausskit backup --start-over on the primary's host", errLostFiles, strings.Join(lost, " and "))
 	case a.Err != nil:
 		err = a.Err
