@@ -112,7 +112,8 @@ func TestTurnOnTLSWithOpenGauss(t *testing.T) {
 	}
 }
 
-// TestOpenGaussEncryptsAllButCopies also shows the limit that the manual states: gs_ctl build never uses TLS.
+// TestOpenGaussEncryptsAllButCopies follows the manual to a cluster that survives a switchover and the loss of its primary.
+// It also shows the limit that the manual states: gs_ctl build never uses TLS.
 func TestOpenGaussEncryptsAllButCopies(t *testing.T) {
 	if os.Getenv("GAUSSHOME") == "" {
 		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
@@ -122,18 +123,37 @@ func TestOpenGaussEncryptsAllButCopies(t *testing.T) {
 		return
 	}
 	wire := hostlab.Capture(t)
-	n.writeFiles(" --engine opengauss")
-	for _, h := range n.Hosts {
-		n.enter(h, n.example(firstPage, "--check"))
-	}
-	n.healthy(n.Hosts...)
+	n.createOpenGauss()
 	n.readable(wire, "copy")
+	n.useSecrets("https", n.standby())
+	n.enter(n.Hosts[0], "gausskit switchover")
+	n.healthy(n.Hosts...)
 	survivor := n.standby()
 	n.useSecrets("https", survivor)
 	n.PowerOff(n.awaitFullRedundancy())
 	n.AwaitOutput(survivor, 0, "failover", "history")
 	n.useSecrets("https", survivor)
+	n.Expect(survivor, 0, "(6 rows)", "sql", "-d", "orders", "TABLE cards")
 	n.readable(wire)
+}
+
+// createOpenGauss runs the steps of docs/opengauss/setup.md.
+func (n *newcomer) createOpenGauss() {
+	const page = "opengauss/setup.md"
+	n.oldNew = []string{"/opt/opengauss", os.Getenv("GAUSSHOME")}
+	n.rootCert = n.localize(n.Hosts[0], clusterCA)
+	create, _, _ := strings.Cut(fixture.Step(n, page, "$ gausskit init"), "\n")
+	for i, h := range n.Hosts {
+		n.sees(h, strings.TrimPrefix(create, "$ "), "for member "+h.Name)
+		if i == 0 {
+			n.enter(h, fixture.Step(n, page, "scp"))
+		}
+	}
+	for _, h := range n.Hosts {
+		n.enter(h, fixture.Step(n, page, "gausskit member --check")+"\n")
+	}
+	n.healthy(n.Hosts...)
+	n.sees(n.Hosts[0], fixture.Step(n, page, "gausskit status"), "primary")
 }
 
 // turnOnTLS follows the manual while an application writes, and compares the network traffic before and after.

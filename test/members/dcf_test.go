@@ -43,8 +43,6 @@ func newGroup(t *testing.T) *site {
 	command := fixture.Commands(t, "opengauss/dcf.md", "gausskit init", "10.77.0.1", "10.77.0.", "/opt/opengauss", home)[0]
 	for _, h := range s.Hosts {
 		s.Expect(h, 0, "member "+h.Name, append(command, "--data-dir", h.Data)...)
-		s.Configure(h, s.Replace(s.ReadFile(h.File),
-			"  parameters:\n", "  parameters:\n    shared_buffers: 64MB\n    cstore_buffers: 16MB\n    max_process_memory: 2GB\n"))
 	}
 	s.Start(s.Hosts...)
 	s.openAdmin(s.Hosts[0])
