@@ -5,6 +5,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/version"
 )
@@ -25,6 +27,8 @@ type initCommand struct {
 	file        member.InitOptions
 	fence       fenceFlags
 	secretsOnly bool
+	partner     string
+	trialDir    string
 }
 
 func (p *initCommand) command() *cobra.Command {
@@ -36,6 +40,10 @@ func (p *initCommand) command() *cobra.Command {
 			"\"secrets\" next to the file. Copy that directory to the other hosts, and run the same command there.\n\n" +
 			"--dcf creates a DCF group of openGauss servers. --adopt describes a running openGauss cluster instead of a new one.\n" +
 			"It takes the members from the XML file of OM's installation, and the settings from this host's server.\n\n" +
+			"--storage creates an openGauss cluster on shared storage, including this host's instance. Run it on one host\n" +
+			"after the other, before any member starts. --storage-trial creates two such members on this machine.\n\n" +
+			"For a second site, run --partner with its members on each existing host, and then --standby-of on each new one;\n" +
+			"see docs/operate/second-site.md.\n\n" +
 			"--tls encrypts client connections, replication and the API, and is recommended. To turn it on in an existing cluster,\n" +
 			"begin with --secrets-only; see docs/deploy/security.md.\n\n" +
 			"--timing sets how long a primary may be silent before it is replaced. With three or more members, that is 0.4 s\n" +
@@ -47,21 +55,31 @@ func (p *initCommand) command() *cobra.Command {
 			if err := p.options.complete(cmd, p.env); err != nil {
 				return err
 			}
+			if err := checkInitFlags(cmd.Flags(), len(args) > 0); err != nil {
+				return usage(err)
+			}
+			split := func(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
+			p.file.Members = split(strings.Join(args, ","))
+			path := cmp.Or(p.options.config, defaultConfig)
 			if p.secretsOnly && len(args) > 0 {
 				return usage(errors.New("--secrets-only takes no members, because it uses the existing member file"))
 			} else if p.secretsOnly {
-				return p.initSecrets(cmp.Or(p.options.config, defaultConfig))
+				return p.initSecrets(path)
 			}
-			if p.options.cluster == "" && p.file.Adopt == "" {
+			if p.partner != "" {
+				return p.initPartner(path)
+			}
+			if p.options.cluster+p.file.Adopt+p.file.StandbyOf == "" {
 				return usage(errors.New("name the new cluster with --cluster"))
 			}
-			split := func(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
 			p.file.Cluster = p.options.cluster
 			p.file.Prefix = p.options.prefix
-			p.file.Members = split(strings.Join(args, ","))
 			p.file.Etcd = split(p.options.etcd)
 			p.applyDefaults(cmd.Flags().Changed)
-			return p.initMember(cmp.Or(p.options.config, defaultConfig), p.file)
+			if p.file.StorageTrial {
+				path = filepath.Join(p.trialDir, "m1.yaml")
+			}
+			return p.initMember(cmd.Context(), path, p.file)
 		},
 	}
 	f := cmd.Flags()
@@ -73,6 +91,10 @@ func (p *initCommand) command() *cobra.Command {
 		"encrypt clients, replication and the API with the cluster's own certificate authority, and generate a secret for each purpose")
 	f.BoolVar(&p.file.DCF, "dcf", false, "create a DCF group, in which the openGauss servers elect the primary")
 	f.StringVar(&p.file.Adopt, "adopt", "", "describe the running openGauss cluster that OM installed from this XML `file`")
+	f.StringSliceVar(&p.file.Volumes, "storage", nil, "create a cluster on shared storage, with these blank `devices`: one for data, and optionally one for WAL")
+	f.StringVar(&p.trialDir, "storage-trial", "", "create two members on shared storage in this `directory`, with plain files as volumes")
+	f.StringVar(&p.partner, "partner", "", "add a second site with this `name` and the listed members to the existing member file")
+	f.StringVar(&p.file.StandbyOf, "standby-of", "", "create a member of the second site that this member `file` of the first site names")
 	f.BoolVar(&p.secretsOnly, "secrets-only", false, "add the authority and the secrets of --tls beside an existing member file, which stays unchanged")
 	f.IntVar(&p.file.Port, "port", 5432, "`port` of the database servers")
 	f.StringVar(&p.file.DataDir, "data-dir", member.DefaultDataDir, "the server's data `directory`")
@@ -85,10 +107,13 @@ func (p *initCommand) applyDefaults(given func(flag string) bool) {
 	if p.file.Adopt != "" && !given("port") {
 		p.file.Port = 0
 	}
-	if p.file.Adopt != "" && !given("data-dir") {
+	if p.file.Adopt+p.file.StandbyOf != "" && !given("data-dir") {
 		p.file.DataDir = ""
 	}
-	if p.file.DCF && !given("engine") {
+	p.file.StorageTrial = p.trialDir != ""
+	p.file.Report = func(line string) { fmt.Fprintln(p.errOut, plain(line)) }
+	needsOpenGauss := p.file.DCF || p.file.StorageTrial || len(p.file.Volumes) > 0
+	if needsOpenGauss && !given("engine") {
 		p.file.Engine = member.OpenGauss
 	}
 	if p.file.Engine == member.OpenGauss && p.file.Adopt == "" {
@@ -96,7 +121,7 @@ func (p *initCommand) applyDefaults(given func(flag string) bool) {
 	}
 }
 
-func (p *initCommand) initMember(path string, o member.InitOptions) (err error) {
+func (p *initCommand) initMember(ctx context.Context, path string, o member.InitOptions) (err error) {
 	if o.DataDir != "" {
 		if o.DataDir, err = filepath.Abs(o.DataDir); err != nil {
 			return err
@@ -105,7 +130,7 @@ func (p *initCommand) initMember(path string, o member.InitOptions) (err error) 
 	if o.Fence, err = p.fence.section(); err != nil {
 		return usage(err)
 	}
-	cfg, err := member.Init(path, o)
+	cfg, err := member.InitContext(ctx, path, o)
 	switch {
 	case errors.Is(err, fs.ErrExist) && o.TLS:
 		return &codedError{exitRefused, fmt.Errorf("%w. To add TLS to an existing cluster, see docs/deploy/security.md", err)}
@@ -123,6 +148,9 @@ func (p *initCommand) initMember(path string, o member.InitOptions) (err error) 
 	if p.options.output == outputJSON {
 		return p.writeJSON(cfg)
 	}
+	if o.StorageTrial {
+		return p.describeTrial(filepath.Dir(path))
+	}
 	fmt.Fprintf(p.out, "Wrote %s for member %s of cluster %s.\n", path, cfg.Name, cfg.Cluster)
 	fmt.Fprintf(p.out, "The passwords and the status page's token are in %s.\n", filepath.Dir(cfg.Replication.Password.File))
 	isFirst := len(o.Members) > 1 && strings.HasPrefix(strings.ToLower(o.Members[0]), string(cfg.Name)+"=")
@@ -131,7 +159,13 @@ func (p *initCommand) initMember(path string, o member.InitOptions) (err error) 
 	} else if isFirst {
 		fmt.Fprintln(p.out, "Copy that directory to the other hosts, and run the same command there.")
 	}
-	if o.TLS {
+	if len(o.Volumes) > 0 {
+		fmt.Fprintln(p.out, "Start no member until the command has finished on all hosts.")
+	}
+	if o.StandbyOf != "" {
+		fmt.Fprintf(p.out, "When this site has its copy, run on a member of %s: gausskit sdr start -m primary\n", cfg.StandbyOf.Cluster)
+	}
+	if cfg.TLS.CA != "" {
 		fmt.Fprintf(p.out, "Clients verify the servers with %s.\n", cfg.TLS.CA)
 	}
 	start := "gausskit member -c " + path
@@ -145,7 +179,7 @@ func (p *initCommand) initMember(path string, o member.InitOptions) (err error) 
 // warnOfDefaults reports the consequences of what the options left open.
 func (p *initCommand) warnOfDefaults(cfg *member.Config, o member.InitOptions) {
 	switch {
-	case o.DCF || cfg.Settings.Durability.K > 0 || cfg.Tags.Cascade:
+	case cfg.Settings.Arbitration != ha.ArbitrationGrant || cfg.Settings.Durability.K > 0 || cfg.Tags.Cascade:
 	case o.Adopt != "":
 		fmt.Fprintln(p.errOut, "warning: the server's commits wait for no standby, so a failover can lose writes; see docs/start/modes.md")
 	case len(o.Members) == 2:

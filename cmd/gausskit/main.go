@@ -59,8 +59,9 @@ type program struct {
 	etcd    etcd.Config   // connection settings for the store, set by program.find
 	lines   *bufio.Reader // the user's input, buffered from the program's standard input
 
-	embedded *member.Config // set by program.find if the member file configures an embedded store
-	rootCert string         // set by program.find to tls.ca if the member file belongs to the selected cluster
+	embedded   *member.Config // set by program.find if the member file configures an embedded store
+	rootCert   string         // set by program.find to tls.ca if the member file belongs to the selected cluster
+	memberFile *member.Config // set by program.find under the same condition
 }
 
 // run executes a command line and returns the exit code.

@@ -81,7 +81,7 @@ func (p *program) find(cmd *cobra.Command) error {
 		}
 		o.cluster = cmp.Or(o.cluster, file.Cluster)
 		if o.cluster == file.Cluster {
-			p.rootCert = file.TLS.CA
+			p.rootCert, p.memberFile = file.TLS.CA, &file
 		}
 		if file.UsesEmbeddedStore() && o.etcd == "" {
 			p.embedded = &file

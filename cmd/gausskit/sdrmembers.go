@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
 
@@ -22,7 +23,7 @@ type memberSites struct{ config, etcd string }
 func (f *memberSites) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.config, "partner-config", "", "configuration `file` of a member at the other site, used to connect to that site's store")
 	flags.StringVar(&f.etcd, "partner-etcd", "",
-		"`addresses` of the other site's etcd, separated by commas (default: from --partner-config, or else this site's store)")
+		"`addresses` of the other site's etcd, separated by commas (default: from --partner-config or partner.store, or else this site's store)")
 }
 
 func (f *memberSites) given() bool { return f.config != "" || f.etcd != "" }
@@ -36,7 +37,13 @@ func (p *sdrCommands) withMembers(ctx context.Context, cmd *cobra.Command, ask p
 		_, err := p.admin(nil) // called only for its error, which explains how to select a cluster
 		return err
 	}
-	there := p.etcd
+	there, separate := p.etcd, p.sites.memberSites.given()
+	if site := p.partnerInFile(); site != nil && !separate {
+		if there, err = site.StoreConfig(); err != nil {
+			return usage(err)
+		}
+		p.sites.name, separate = site.Cluster, true
+	}
 	if p.sites.config != "" {
 		file, err := readMember(p.sites.config)
 		if err != nil {
@@ -55,7 +62,7 @@ func (p *sdrCommands) withMembers(ctx context.Context, cmd *cobra.Command, ask p
 		return err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	if away != nil && (!p.sites.memberSites.given() || p.sites.name == "") {
+	if away != nil && (!separate || p.sites.name == "") {
 		return away // the partner's name is recorded only in the unavailable store
 	}
 	local := hasite.New(store, p.options.cluster, p.actor())
@@ -66,7 +73,7 @@ func (p *sdrCommands) withMembers(ctx context.Context, cmd *cobra.Command, ask p
 	if other != nil {
 		return ask(ctx, local, other)
 	}
-	if !p.sites.memberSites.given() {
+	if !separate {
 		return ask(ctx, local, hasite.New(store, p.sites.name, p.actor()))
 	}
 	theirs, gone, err := p.openSite(ctx, there)
@@ -78,4 +85,17 @@ func (p *sdrCommands) withMembers(ctx context.Context, cmd *cobra.Command, ask p
 		return away
 	}
 	return ask(ctx, local, hasite.New(theirs, p.sites.name, p.actor()))
+}
+
+// partnerInFile returns the cluster and the store that the member file has as its partner, if the command is about that site.
+func (p *sdrCommands) partnerInFile() *member.Config {
+	file := p.memberFile
+	if file == nil || file.Partner == nil || file.Partner.Store == nil {
+		return nil
+	}
+	isAbsent := p.sites.lost || p.sites.token != ""
+	if isAbsent || cmp.Or(p.sites.name, file.Partner.Cluster) != file.Partner.Cluster {
+		return nil
+	}
+	return &member.Config{Cluster: file.Partner.Cluster, Store: *file.Partner.Store, Replication: file.Replication}
 }

@@ -44,7 +44,7 @@ func (p *program) volumeCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.PersistentFlags().StringArrayVar(&f.volumes, "volume", nil, "`device` or image of a group; repeat for each of its volumes")
-	cmd.PersistentFlags().StringVar(&f.home, "dss-home", "", "DSS configuration `directory` ($DSS_HOME)")
+	cmd.PersistentFlags().StringVar(&f.home, "dss-home", "", "DSS configuration `directory` ($DSS_HOME, default: storage.dssHome of the member file)")
 	cmd.AddCommand(f.listCommand(), f.infoCommand(), f.checkCommand(), f.copyCommand())
 	return cmd
 }
@@ -52,6 +52,10 @@ func (p *program) volumeCommand() *cobra.Command {
 // groups returns the names of the groups and their entry volumes.
 func (f *volumeFlags) groups() ([]dss.VG, error) {
 	home := cmp.Or(f.home, f.p.env("DSS_HOME"))
+	if home == "" {
+		file, _ := readMember(cmp.Or(f.p.options.config, f.p.env("GAUSSKIT_CONFIG"), defaultConfig)) // a host may have no member
+		home = file.Storage.DSSHome
+	}
 	if home == "" {
 		return nil, usage(errors.New("no volumes were given: use --volume or --dss-home, or set DSS_HOME"))
 	}

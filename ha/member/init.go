@@ -5,6 +5,7 @@ package member
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -29,7 +30,7 @@ const DefaultDataDir = "/var/lib/gausskit/data"
 
 // InitOptions describes a cluster for [Init].
 type InitOptions struct {
-	// Cluster is the name of the cluster and of its first database. Required, except with Adopt.
+	// Cluster is the name of the cluster and of its first database. Required, except with Adopt and StandbyOf.
 	Cluster string
 	// Members lists all members as NAME=HOST, in the same order on every host. The default is a
 	// single member on 127.0.0.1.
@@ -57,6 +58,25 @@ type InitOptions struct {
 	// Fence describes a device for each member's host. With it, two members fail over without a third host.
 	// The agent must be installed. The secrets are copied to the directory of the cluster's secrets.
 	Fence Fence
+	// Volumes creates an openGauss cluster on shared storage. It lists the block device for data, and optionally one
+	// for WAL. Init then also creates this host's instance, and for the first member formats the devices, which must
+	// be blank. It needs Programs, and must finish on one host after the other before any member starts.
+	Volumes []string
+	// StorageTrial creates two members on shared storage on this machine, with plain files as volumes. They occupy the
+	// directory of the member file, which describes m1. The files m2.yaml and witness.yaml are written beside it.
+	StorageTrial bool
+	// StandbyOf is the path of a copy of another cluster's member file, after [InitPartner]. The new member belongs to
+	// the partner that this file names, and takes most keys from it. That cluster must be running. Of the other options,
+	// only Name, DataDir and Programs apply.
+	StandbyOf string
+	// Report receives progress and warnings, one line at a time. It may be nil.
+	Report func(line string)
+}
+
+func (o *InitOptions) report(line string) {
+	if o.Report != nil {
+		o.Report(line)
+	}
 }
 
 // Init writes a new member file, and returns its configuration. The secrets are in the directory
@@ -65,6 +85,11 @@ type InitOptions struct {
 // never overwrites a file. When run as root, it gives the secrets to the server's user, and creates
 // the parent of the data directory for that user.
 func Init(path string, o InitOptions) (Config, error) {
+	return InitContext(context.Background(), path, o)
+}
+
+// InitContext is like [Init]. The context cancels the creation of instances, which takes minutes.
+func InitContext(ctx context.Context, path string, o InitOptions) (Config, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return Config{}, fmt.Errorf("member: init: %w", err)
@@ -72,40 +97,42 @@ func Init(path string, o InitOptions) (Config, error) {
 	if _, err := os.Lstat(path); err == nil {
 		return Config{}, fmt.Errorf("member: init: %s: %w; edit it, or delete it to start over", path, fs.ErrExist)
 	}
-	secrets := secretsBeside(path)
-	file, err := o.plan(secrets)
+	switch {
+	case o.StandbyOf != "":
+		return initStandbySite(ctx, path, o)
+	case o.StorageTrial:
+		return initTrial(ctx, path, o)
+	}
+	file, err := o.plan(secretsBeside(path))
 	if err != nil {
 		return Config{}, &Problem{Text: err.Error()}
 	}
 	if file.self != file.peers[0] {
-		secrets.source = file.peers[0].Host
+		file.secrets.source = file.peers[0].Host
 	}
-	text := []byte(file.text())
-	c, err := Parse(path, text)
+	return file.write(ctx, path)
+}
+
+// write creates what the member needs, and then its file.
+func (f *initFile) write(ctx context.Context, path string) (Config, error) {
+	text := []byte(f.text())
+	c, err := parseUnwritten(path, text)
 	if err != nil {
-		for _, part := range parts(err) {
-			if p, ok := errors.AsType[*Problem](part); ok {
-				// The file has not been written.
-				p.File = ""
-				p.Line = 0
-				p.Column = 0
-			}
-		}
 		return Config{}, err
 	}
-	as, err := c.host().account()
-	if err == nil && as.User != nil && as.Name == "nobody" {
-		err = errors.New("the server's operating system user (postgres, or omm for openGauss) does not exist; install the database first")
-	}
-	secrets.owner = as.Owner
+	as, err := c.installedAccount()
+	f.secrets.owner = as.Owner
 	if err == nil {
-		err = secrets.provideAll(&c)
+		err = f.secrets.provideAll(&c)
 	}
 	if err == nil {
-		err = file.copyFenceSecrets()
+		err = f.copyFenceSecrets()
 	}
 	if err == nil {
 		err = makeStateDir(filepath.Dir(filepath.Clean(c.DataDir)), as.Owner)
+	}
+	if err == nil && f.pool != nil {
+		err = f.createInstances(ctx, path, &c, as)
 	}
 	if err == nil {
 		err = atomicfile.Write(path, text, 0o644, atomicfile.Owner{})
@@ -114,6 +141,31 @@ func Init(path string, o InitOptions) (Config, error) {
 		return Config{}, fmt.Errorf("member: init: %w", err)
 	}
 	return c, nil
+}
+
+// parseUnwritten is like Parse, but its errors name no place in the file.
+func parseUnwritten(path string, text []byte) (Config, error) {
+	c, err := Parse(path, text)
+	if err == nil {
+		return c, nil
+	}
+	for _, part := range parts(err) {
+		if p, ok := errors.AsType[*Problem](part); ok {
+			p.File = ""
+			p.Line = 0
+			p.Column = 0
+		}
+	}
+	return Config{}, err
+}
+
+// installedAccount returns the user that the database's installation has created.
+func (c *Config) installedAccount() (engine.Account, error) {
+	as, err := c.host().account()
+	if err == nil && as.User != nil && as.Name == "nobody" {
+		err = errors.New("the server's operating system user (postgres, or omm for openGauss) does not exist; install the database first")
+	}
+	return as, err
 }
 
 // plan checks the options, and determines the content of the member file.
@@ -133,6 +185,8 @@ func (o InitOptions) plan(secrets *secretsDir) (*initFile, error) {
 		return nil, err
 	}
 	switch {
+	case len(o.Volumes) > 0:
+		err = f.planPool()
 	case o.Adopt != "":
 		err = f.planAdoption(installed)
 	case o.DCF:

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/ha/member/internal/poolsetup"
 )
 
 // initFile is the content of a member file that [Init] writes.
@@ -24,11 +25,17 @@ type initFile struct {
 	listen  string // server.listen; optional
 	cascade bool
 
+	httpListen string          // optional
+	pool       *poolsetup.Pool // nil without shared storage
+
 	// Lines of YAML.
 	settings   []string
 	timing     []string
 	parameters []string
+	storage    []string
 }
+
+const fileHeading = "# docs/reference/member-file.md describes all keys. After a change, run: gausskit member --check"
 
 // plainScalar matches the values that need no quotes in YAML.
 var plainScalar = regexp.MustCompile(`^[\w/][\w/.=-]*$`) // read-only
@@ -60,15 +67,16 @@ func (f *initFile) address(p control.Peer) string {
 	return scalars(net.JoinHostPort(p.Host, strconv.Itoa(cmp.Or(f.Port, 5432))))
 }
 
-func (f *initFile) createsDatabase() bool { return f.Adopt == "" }
+func (f *initFile) createsDatabase() bool { return f.Adopt == "" && f.pool == nil }
 
 func (f *initFile) text() string {
 	var b yamlLines
-	b.add(true, "# docs/reference/member-file.md describes all keys. After a change, run: gausskit member --check")
+	b.add(true, fileHeading)
 	b.add(true, "cluster: %s\nname: %s\nengine: %v\naddress: %s", scalars(f.Cluster), scalars(f.self.Name), f.Engine, f.address(f.self))
 	b.add(true, "dataDir: %s", scalars(cmp.Or(f.DataDir, DefaultDataDir)))
-	b.add(!f.createsDatabase(), "shadow: true    # the manager only observes until gausskit take-over")
+	b.add(f.Adopt != "", "shadow: true    # the manager only observes until gausskit take-over")
 	b.add(f.cascade, "tags: {cascade: true}")
+	b.add(f.pool != nil, "storage:\n  %s", strings.Join(f.storage, "\n  "))
 	f.addStore(&b)
 	b.add(f.TLS, "tls:    # the member issues and renews its certificate\n  authority: %s\n  ca: %s",
 		scalars(f.secrets.file(authorityName)), scalars(f.secrets.caFile()))
@@ -78,6 +86,7 @@ func (f *initFile) text() string {
 	b.add(true, "http:\n  clients:    # the status page and the API ask for this token\n    - {name: admin, token: %s}", f.secret("admin-token"))
 	b.add(f.TLS, "    - {name: monitor, token: %s, readOnly: true}", f.secret(monitorTokenName))
 	b.add(len(f.Members) == 0, "  listen: 127.0.0.1:8008")
+	b.add(f.httpListen != "", "  listen: %s", f.httpListen)
 	b.add(len(f.settings)+len(f.timing) > 0, "settings:    # once the cluster exists, change these with gausskit edit-config")
 	b.add(len(f.settings) > 0, "  %s", strings.Join(f.settings, "\n  "))
 	b.add(len(f.timing) > 0, "  # the timing profile %s\n  %s", f.Timing, strings.Join(f.timing, "\n  "))
@@ -106,7 +115,7 @@ func (f *initFile) addReplication(b *yamlLines) {
 	}
 	b.add(true, "replication:\n  password: %s", f.secret("replication-password"))
 	b.add(f.Engine != OpenGauss, "  networks: [samehost, samenet]    # add the subnets of any members outside this host's subnets")
-	b.add(f.Engine == OpenGauss, "  peers: [%s]", strings.Join(others, ", "))
+	b.add(f.Engine == OpenGauss && f.pool == nil, "  peers: [%s]", strings.Join(others, ", "))
 }
 
 func (f *initFile) addServer(b *yamlLines) {

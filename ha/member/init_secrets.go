@@ -97,7 +97,14 @@ func (d *secretsDir) create(path string, generate func() (string, error)) error 
 
 // provideTLS adds the authority, its public certificate and the read-only token.
 func (d *secretsDir) provideTLS(c *Config) error {
-	path := d.file(authorityName)
+	if err := d.provideAuthority(c, d.file(authorityName)); err != nil {
+		return err
+	}
+	return d.provide(d.file(monitorTokenName), randomSecret)
+}
+
+// provideAuthority adds the authority at a path in the directory, and its public certificate.
+func (d *secretsDir) provideAuthority(c *Config, path string) error {
 	public, publicErr := readPEM(d.caFile())
 	foreign := fmt.Errorf("%s belongs to an authority that is not in %s; copy that file from another member, or delete the certificate to start over",
 		d.caFile(), path)
@@ -121,10 +128,7 @@ func (d *secretsDir) provideTLS(c *Config) error {
 	case !bytes.Contains(public.Cert, authority.Cert):
 		err = cmp.Or(publicErr, foreign)
 	}
-	if err != nil {
-		return err
-	}
-	return d.provide(d.file(monitorTokenName), randomSecret)
+	return err
 }
 
 // provideAll adds the secrets that a file from [Init] refers to.

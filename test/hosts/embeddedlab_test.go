@@ -35,7 +35,12 @@ var prebuilt = flag.String("program", "", "the gausskit command to test; empty b
 // of docs/deploy/store.md. Like newHosts, it may return nil.
 func newLab(t *testing.T) *lab {
 	t.Helper()
-	l := newHosts(t, gausskit{})
+	return newLabOf(t, 3)
+}
+
+func newLabOf(t *testing.T, count int) *lab {
+	t.Helper()
+	l := newHostsOf(t, count, gausskit{})
 	if l == nil {
 		return nil
 	}

@@ -28,7 +28,11 @@ type newcomer struct {
 
 // newNewcomer prepares hosts whose members run as the given user. Like newLab, it may return nil.
 func newNewcomer(t *testing.T, account string) *newcomer {
-	l := newLab(t)
+	return newNewcomerOf(t, 3, account)
+}
+
+func newNewcomerOf(t *testing.T, hosts int, account string) *newcomer {
+	l := newLabOf(t, hosts)
 	if l == nil {
 		return nil
 	}

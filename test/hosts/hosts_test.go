@@ -105,9 +105,14 @@ type system interface {
 // newHosts returns three hosts on which nothing runs yet, or nil if [fixture.NewNetwork] does.
 func newHosts(t *testing.T, with system, programs ...string) *lab {
 	t.Helper()
+	return newHostsOf(t, 3, with, programs...)
+}
+
+func newHostsOf(t *testing.T, count int, with system, programs ...string) *lab {
+	t.Helper()
 	bin := fixture.Postgres(t)
 	fixture.Programs(t, programs...)
-	network := fixture.NewNetwork(t, 3)
+	network := fixture.NewNetwork(t, count)
 	if network == nil {
 		return nil
 	}

@@ -6,10 +6,8 @@
 package members
 
 import (
-	"context"
 	"flag"
 	"fmt"
-	"net/netip"
 	"os"
 	"os/exec"
 	"os/user"
@@ -18,17 +16,13 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/gausskit/gausskit/dss"
-	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/host/command"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
-	"github.com/gausskit/gausskit/plan"
-	"github.com/gausskit/gausskit/respool"
 	"github.com/gausskit/gausskit/test/fixture"
 )
+
+const poolPage = "opengauss/shared-storage.md"
 
 var program = flag.String("program", "", "the gausskit command for the tests on real openGauss; by default it is built")
 
@@ -43,6 +37,16 @@ type pool struct {
 // newPool follows the manual's steps up to the start of the managers. It returns nil if the test has
 // run in another process.
 func newPool(t *testing.T) *pool {
+	t.Helper()
+	p := newTrial(t)
+	if p != nil {
+		p.moveToHosts()
+	}
+	return p
+}
+
+// newTrial is like newPool, but leaves the instances on one machine, as "gausskit init --storage-trial" creates them.
+func newTrial(t *testing.T) *pool {
 	t.Helper()
 	home := os.Getenv("GAUSSHOME")
 	if _, err := os.Stat(filepath.Join(home, "bin", "dssserver")); home == "" || err != nil || gaussdbsim.IsIn(home) {
@@ -69,7 +73,7 @@ func newPool(t *testing.T) *pool {
 	}
 	for _, h := range p.Hosts {
 		h.Dir = filepath.Join(p.base, h.Name)
-		h.Data = h.Dir + "/dn"
+		h.Data = h.Dir + "/data"
 		p.writeMemberFile(h)
 		p.AddLog(h.Data + ".run/dssserver.log")
 	}
@@ -82,9 +86,7 @@ func newPool(t *testing.T) *pool {
 		p.Must(os.Rename(kept+".part", kept))
 	}
 	m1, m2 := p.Hosts[0], p.Hosts[1]
-	p.Note("gausskit lint\n%s", p.MustRun(exec.Command(p.Program, "lint", m1.Dir+"/dss", m1.Data, m2.Dir+"/dss", m2.Data)))
-	p.moveToHosts()
-	p.openAdmin(m1)
+	p.Note("gausskit lint\n%s", p.MustRun(exec.Command(p.Program, "lint", m1.Data+".dss", m1.Data, m2.Data+".dss", m2.Data)))
 	return p
 }
 
@@ -94,10 +96,19 @@ func (p *pool) moveToHosts() {
 	move := strings.NewReplacer("0:127.0.0.1:", "0:"+p.Hosts[0].Addr+":", "1:127.0.0.1:", "1:"+p.Hosts[1].Addr+":",
 		"listen_addresses = 'localhost'", "listen_addresses = '*'", "port = 5532", "port = 5432")
 	for _, h := range p.Hosts {
-		for _, file := range []string{dss.InstPath(h.Dir + "/dss"), h.Data + "/postgresql.conf"} {
+		for _, file := range []string{dss.InstPath(h.Data + ".dss"), h.Data + "/postgresql.conf"} {
 			p.WriteFile(file, move.Replace(p.ReadFile(file)), 0o600)
 		}
+		for name, line := range map[string]string{
+			"pg_hba.conf":     "host all all 10.77.0.0/24 sha256",
+			"postgresql.conf": "unix_socket_directory = '.'", // OM also sets a directory, which is then not the manager's run directory
+		} {
+			file := filepath.Join(h.Data, name)
+			p.WriteFile(file, p.ReadFile(file)+"\n"+line+"\n", 0o600)
+		}
+		p.Must(os.RemoveAll(h.Data + ".run")) // the members get another store
 	}
+	p.openAdmin(p.Hosts[0])
 }
 
 // asOmm returns a command that runs on a host as the servers' user.
@@ -110,55 +121,23 @@ func (p *pool) asOmm(h *host, args ...string) *exec.Cmd {
 func (p *pool) writeMemberFile(h *host) {
 	password := p.Path("password")
 	p.WriteFile(password, "Between_members1\n", 0o600)
-	p.Configure(h, p.Replace(fixture.Example(p, "opengauss/shared-storage.md", "cluster: orders"),
-		"name: m1", "name: "+h.Name, "10.77.0.11:5432", h.Address(), "/srv/dn", h.Data, "/opt/opengauss", h.Dir+"/app",
-		"/srv/dss", fmt.Sprintf(`%s/dss, plainFiles: true, fence: {run: [/bin/sh, -c, 'test -e %s/$GAUSSKIT_TARGET.off']}`, h.Dir, p.Dir),
+	p.Configure(h, p.Replace(fixture.Example(p, poolPage, "cluster: orders"),
+		"name: m1", "name: "+h.Name, "10.77.0.11:5432", h.Address(), "/srv/dn", h.Data, "/opt/opengauss", h.Data+".app",
+		"/srv/dss", fmt.Sprintf(`%s.dss, plainFiles: true, fence: {run: [/bin/sh, -c, 'test -e %s/$GAUSSKIT_TARGET.off']}`, h.Data, p.Dir),
 		`"10.77.0.1:2379", "10.77.0.2:2379", "10.77.0.3:2379"`, `"10.77.0.254:2379"`, "/etc/gausskit/replication-password", password))
 	p.MustRun(exec.Command("chown", "omm:", password, h.File))
 }
 
-// createInstances runs the plan of package respool. Each host gets its own GAUSSHOME, because the
-// agent's socket is in it.
+// createInstances runs the manual's command for a trial. It must print the manual's next command.
 func (p *pool) createInstances(home string) {
-	c := respool.Cluster{
-		Name: "orders", Release: release.V700RC2, Data: "data", Log: "log", LockDir: p.base + "/lock",
-		Groups: []respool.Group{
-			{Name: "data", Volume: p.base + "/dev/data", Size: 12 << 30, Unit: 2048},
-			{Name: "log", Volume: p.base + "/dev/log", Size: 12 << 30, Unit: 2048},
-		},
-		Manager: respool.Manager{Kind: respool.ManagerNodes},
-		Install: respool.Install{Home: home, User: "omm", OS: "omm", Logs: p.base + "/log", Root: p.base, Init: []string{"--locale=C", "--encoding=UTF8"}},
-		Clients: []netip.Prefix{netip.MustParsePrefix("10.77.0.0/24")},
-		Params: map[string]string{
-			"shared_buffers": "128MB", "bulk_write_ring_size": "16MB", "cstore_buffers": "16MB", "max_connections": "60", "max_process_memory": "3GB",
-			"ss_interconnect_channel_count": "2", "ss_work_thread_count": "16", "ss_recv_msg_pool_size": "32MB",
-			"unix_socket_directory": ".", // OM also sets a directory, which is then not the manager's run directory
-		},
+	steps := strings.NewReplacer("/srv/pool", p.base, "/opt/opengauss", home).Replace(fixture.Example(p, poolPage, "gausskit init --storage-trial"))
+	lines := strings.Split(steps, "\n")
+	cmd := exec.CommandContext(p.Context(), p.Program, strings.Fields(lines[0])[1:]...)
+	cmd.Stderr = p.Output()
+	out, err := cmd.Output()
+	if p.Must(err); !strings.Contains(string(out), lines[1]) {
+		p.Errorf("gausskit init printed %q, want the command %q", out, lines[1])
 	}
-	for i, h := range p.Hosts {
-		p.Must(os.MkdirAll(h.Dir+"/app/bin", 0o755))
-		for _, pattern := range []string{"lib", "share", "etc", "bin/*"} {
-			files, err := filepath.Glob(filepath.Join(home, pattern))
-			p.Must(err)
-			for _, file := range files {
-				p.Must(os.Symlink(file, filepath.Join(h.Dir, "app", filepath.Dir(pattern), filepath.Base(file))))
-			}
-		}
-		c.Members = append(c.Members, respool.Member{
-			Name: fmt.Sprint("dn", i), Addr: netip.MustParseAddr("127.0.0.1"), DSSHome: h.Dir + "/dss", DataDir: h.Data,
-			Port: uint16(5432 + 100*i), ShmKey: 1 + os.Getpid()%32,
-		})
-	}
-	p.MustRun(exec.Command("chown", "-hR", "omm:", p.base))
-	steps, err := c.Plan()
-	p.Must(err)
-	omm, err := command.AsUser(p.omm)
-	p.Must(err)
-	runner := plan.Runner{
-		Plan: steps, Exec: pgtest.As{User: omm}, Store: new(plan.MemoryStore), Timeout: 30 * time.Minute,
-		Secret: func(context.Context, string) (string, error) { return "Gauss_123", nil },
-	}
-	p.Must(runner.Run(p.Context()))
 	p.Note("the instances exist")
 }
 

@@ -94,16 +94,17 @@ func allPoolEvents() []poolEvent {
 	}
 }
 
-// TestRealSharedStorage runs the manual's member file with real gaussdb and dssserver processes, under
-// a writer. After each event, both members must have all acknowledged rows.
+// TestRealSharedStorage runs the manual's trial, and then its member file on two hosts, with real gaussdb and dssserver
+// processes under a writer. After each event, both members must have all acknowledged rows.
 func TestRealSharedStorage(t *testing.T) {
-	p := newPool(t)
+	p := newTrial(t)
 	if p == nil {
 		return
 	}
+	p.tryOnOneMachine()
+	p.moveToHosts()
 	p.Start(p.Hosts...)
 	primary := p.healthy()
-	p.createApplication(primary)
 	p.checkDiscovery(primary)
 	var err error
 	p.app, err = gausspgx.ParseConfig(fixture.AppURL("Of_the_app1", 1, p.Hosts...))
@@ -158,7 +159,7 @@ func (p *pool) findDamage(primary *host) {
 	rows := p.Rows(p.Table(p.app, "t"))
 	p.Stop(syscall.SIGTERM, p.Others(primary)...)
 	p.Stop(syscall.SIGTERM, primary)
-	p.overwrite(p.base+"/dev/data", strings.ToUpper(marker))
+	p.overwrite(p.base+"/volumes/data", strings.ToUpper(marker))
 	p.Start(p.Hosts...)
 	primary = p.sharedPrimary(nil, 1)
 	if now := p.Rows(p.Table(p.app, "t")); !slices.Equal(now, rows) {

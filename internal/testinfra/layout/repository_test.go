@@ -115,6 +115,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/member/internal/clocks", May: []string{"github.com/prometheus/client_golang/..."}},
 		{Package: "ha/member/internal/filewatch"},
 		{Package: "ha/member/internal/hostcheck", May: []string{"ha/opengauss/conf", internal, "github.com/prometheus/procfs"}},
+		{Package: "ha/member/internal/poolsetup", May: []string{"respool", "plan", "ha/opengauss/release", internal}},
 		{Package: "ha/member/internal/rotation", May: []string{"ha", "ha/dcs", internal, pgx, zap}},
 		{Package: "ha/member/internal/schedule", May: []string{"github.com/robfig/cron/v3"}},
 		{Package: "ha/member/internal/serverlog", May: []string{"ha/opengauss/conf", internal}},

@@ -1,0 +1,77 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build long && linux
+
+package members
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/test/fixture"
+)
+
+// tryOnOneMachine runs the unedited files of the trial through a switchover and the loss of the primary, and stops them.
+// It leaves the application's user and database.
+func (p *pool) tryOnOneMachine() {
+	p.Cleanup(func() { // the lab can end only the processes of hosts with their own network
+		for _, h := range p.Hosts {
+			fence := exec.Command(p.base+"/fence", p.base)
+			fence.Env = append(os.Environ(), "GAUSSKIT_TARGET="+h.Name)
+			if out, err := fence.CombinedOutput(); err != nil {
+				p.Errorf("cannot kill the servers of %s: %v: %s", h, err, out)
+			}
+		}
+	})
+	trial := &pool{site: &site{Lab: fixture.NewLab(p.T)}}
+	trial.Build(p.Program)
+	for i, name := range []string{"m1", "m2", "witness"} {
+		h := trial.AddLocalHost(5432 + 100*i)
+		h.File, h.Data = filepath.Join(p.base, name+".yaml"), filepath.Join(p.base, name, "data")
+	}
+	members := trial.Hosts[:2]
+	trial.Explain = func() string {
+		status, _ := trial.Gausskit(members[0], "status")
+		return status
+	}
+	healthy := func() *host {
+		trial.sharedPrimary(nil, 1)
+		trial.AwaitOutput(members[0], 0, "", "status", "--check")
+		return trial.sharedPrimary(nil, 1)
+	}
+	trial.Expect(members[0], 0, "member m1", "member", "--check")
+	trial.Start(trial.Hosts...)
+	trial.openAdmin(members[0])
+	first := healthy()
+	second := fixture.Without(members, first)[0]
+	trial.Expect(first, 0, "data", "volume", "info", "data")
+	trial.createApplication(first)
+	app, err := gausspgx.ParseConfig(fixture.AppURL("Of_the_app1", 1, members...))
+	p.Must(err)
+	w := trial.StartWriter("the application of the trial", trial.Table(app, "trial"), 50*time.Millisecond, 2*time.Second)
+
+	trial.Expect(first, 0, "", "switchover", "-y")
+	w.Verify("a switchover")
+	if primary := healthy(); primary != second {
+		p.Fatalf("the primary is %s, want %s", primary, second)
+	}
+	server := trial.ServerPID(second)
+	trial.Kill(second)
+	trial.sharedPrimary(second, 0)
+	w.Verify("the loss of the primary's manager")
+	if _, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", server)); err == nil {
+		p.Errorf("the server of %s still runs, want it killed by the fence program", second)
+	}
+	trial.Start(second)
+	healthy()
+	w.Stop()
+	for _, h := range []*host{second, first, trial.Hosts[2]} {
+		trial.Stop(syscall.SIGTERM, h)
+	}
+}
