@@ -24,7 +24,7 @@ replication:
   peers: [{name: m2, address: "10.0.0.12:15400"}]
 server:
   access: [host all app 10.0.0.0/24 sha256, host all bi 10.9.0.0/16 sha256]
-  parameters: {work_mem: 8MB, archive_command: /bin/true}
+  parameters: {work_mem: 8MB, archive_command: "/bin/cp %p /archive/%f"}
 hooks: {changed: {run: [/bin/true]}}
 setup: {roles: [{name: app, password: {file: /etc/db/app}}]}
 `

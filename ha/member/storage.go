@@ -126,6 +126,9 @@ func (m *Member) serveAgent(store dcs.Store) error {
 		}
 	})
 	if owner := atomicfile.OwnerOf(data); owner.Set && os.Geteuid() == 0 {
+		if err := os.Lchown(socket+".lock", owner.UID, owner.GID); err != nil { // the next manager may not be root
+			return err
+		}
 		return os.Lchown(socket, owner.UID, owner.GID) // only its owner can connect
 	}
 	return nil

@@ -4,6 +4,7 @@
 package poolsetup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,7 +39,7 @@ func (p *Pool) checkHost(ctx context.Context, own netip.Addr, begun bool) error 
 	var errs []error
 	for _, i := range p.Instances {
 		if i.Address.Addr() != own {
-			errs = append(errs, checkStopped(ctx, netip.AddrPortFrom(i.Address.Addr(), i.dssPort())))
+			errs = append(errs, cmp.Or(checkStopped(ctx, i.Address), checkStopped(ctx, netip.AddrPortFrom(i.Address.Addr(), i.dssPort()))))
 			continue
 		}
 		errs = append(errs, checkUnused(i.DataDir+".run")) // a manager creates it
@@ -70,18 +71,18 @@ func checkUnused(path string) error {
 	return fmt.Errorf("%s is in use; a new pool replaces no data, so move it or choose another location", path)
 }
 
-// checkStopped verifies that another host runs no dssserver, whose metadata this host's one would overwrite.
-func checkStopped(ctx context.Context, dss netip.AddrPort) error {
+// checkStopped verifies that a port of another host is closed. This host's dssserver would overwrite the metadata of one that runs there.
+func checkStopped(ctx context.Context, address netip.AddrPort) error {
 	dialer := net.Dialer{Timeout: 10 * time.Second}
-	conn, err := dialer.DialContext(ctx, "tcp", dss.String())
+	conn, err := dialer.DialContext(ctx, "tcp", address.String())
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return nil
 	case err != nil:
-		return fmt.Errorf("cannot verify that no dssserver runs on %s: %w; start that host, and open the port", dss.Addr(), err)
+		return fmt.Errorf("cannot verify that no dssserver runs on %s: %w; start that host, and open the port", address.Addr(), err)
 	}
 	_ = conn.Close() // nothing was sent
-	return fmt.Errorf("a dssserver runs at %s; run gausskit init on one host at a time, and before any member starts", dss)
+	return fmt.Errorf("%s is in use; run gausskit init on one host at a time, and before any member starts", address)
 }
 
 func checkDevice(path string, formats bool) error {

@@ -8,6 +8,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 
 	"github.com/gausskit/gausskit/internal/host/command"
@@ -42,6 +43,12 @@ func (p *Pool) Create(ctx context.Context, own netip.Addr, progressFile string, 
 	if saved.Ended {
 		return nil
 	}
+	// A dssserver in maintenance mode may have no port, so other hosts recognize this run by the database's.
+	claim, err := new(net.ListenConfig).Listen(ctx, "tcp", p.local(own)[0].Address.String())
+	if err != nil {
+		return fmt.Errorf("cannot reserve the database's port: %w", err)
+	}
+	defer claim.Close()
 	if err := p.checkHost(ctx, own, begun); err != nil {
 		return err
 	}

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package poolsetup
 
 import (
@@ -49,15 +51,14 @@ func TestHostIsCheckedBeforeAnyChange(t *testing.T) {
 	other, err := net.Listen("tcp", "127.0.0.1:0")
 	testkit.Must(t, err)
 	defer other.Close()
-	p := newPool(dir+"/data", "10.0.0.11:5432", "127.0.0.1:5432")
-	p.Instances[1].Address = netip.AddrPortFrom(p.Instances[1].Address.Addr(), netip.MustParseAddrPort(other.Addr().String()).Port()-10)
+	p := newPool(dir+"/data", strings.Replace(other.Addr().String(), ".1:", ".2:", 1), other.Addr().String())
 	p.Volumes = []string{dir + "/volume"}
 	for _, file := range []string{"volume", "data/PG_VERSION", "data.run/log"} {
 		testkit.Must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, file)), 0o700))
 		testkit.Must(t, os.WriteFile(filepath.Join(dir, file), nil, 0o600))
 	}
 	err = p.Create(t.Context(), p.Instances[0].Address.Addr(), dir+"/progress", func(step string) { t.Errorf("the step %q has begun, want none", step) })
-	for _, want := range []string{"/data is in use", "/data.run is in use", "is not a block device", "a dssserver runs at 127.0.0.1"} {
+	for _, want := range []string{"/data is in use", "/data.run is in use", "is not a block device", "on one host at a time"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Create = %v, want an error with %q", err, want)
 		}
