@@ -71,7 +71,11 @@ func (p *pool) tryOnOneMachine() {
 	trial.Start(second)
 	healthy()
 	w.Stop()
-	for _, h := range []*host{second, first, trial.Hosts[2]} {
-		trial.Stop(syscall.SIGTERM, h)
+	trial.Stop(syscall.SIGTERM, trial.Hosts...)
+	trial.Note("the trial has stopped")
+	for _, h := range members {
+		if pid, err := h.ReadPID(); err == nil && syscall.Kill(pid, 0) == nil {
+			p.Errorf("the server of %s still runs, want it stopped with its manager", h)
+		}
 	}
 }
