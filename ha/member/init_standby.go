@@ -143,7 +143,8 @@ func (d *secretsDir) takeCopies(source *Config, copies map[string]string) error 
 			missing = append(missing, original)
 		}
 	}
-	if slices.Sort(missing); len(missing) > 0 {
+	slices.Sort(missing)
+	if len(missing) > 0 {
 		return fmt.Errorf("both sites need the same secrets; copy %s from %s of %s to the directory %s",
 			strings.Join(missing, ", "), source.Name, source.Cluster, d.path)
 	}
