@@ -6,10 +6,12 @@ package opengauss
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -82,11 +84,44 @@ func (sk *slotKeeper) revoke(ctx context.Context, addresses []string) error {
 	}
 	if len(revoked) == 0 {
 		sk.log.Info("restored the other cluster's access to this server")
+		sk.managed.leaveNormalRole(ctx)
 	} else {
 		sk.log.Info("revoked the other cluster's access to this server; run gausskit sdr start or gausskit partner to restore it",
 			zap.Strings("servers", revoked))
 	}
 	return nil
+}
+
+// leaveNormalRole makes the server of a cluster with one member a primary, once it has channels to another cluster. Without
+// channels it has fallen back to the role Normal, from which no receiver accepts WAL. A failure does not affect its clients.
+func (mc *managedConfig) leaveNormalRole(ctx context.Context) {
+	if admitted, _ := mc.admittedServers(); len(admitted) == 0 || len(mc.cfg.Peers) > 0 { // writing the channels reports the error
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	if err := mc.notifyIfNormal(ctx); err != nil {
+		mc.log.Warn("the other cluster receives no WAL until this server restarts; run gausskit restart", zap.Error(err))
+	}
+}
+
+func (mc *managedConfig) notifyIfNormal(ctx context.Context) error {
+	s, err := mc.client.State(ctx)
+	if err != nil || s.Role != ha.RoleNormal {
+		return err
+	}
+	level, err := mc.client.Setting(ctx, "wal_level")
+	if err != nil {
+		return err
+	}
+	if level != "hot_standby" { // postmaster.cpp: handle_primary_signal
+		return fmt.Errorf("with wal_level %s, a running server cannot change from the role Normal to Primary", level)
+	}
+	p, err := mc.client.Position(ctx)
+	if err != nil {
+		return err
+	}
+	return mc.native.Notify(ctx, ha.RolePrimary, max(p.Term, firstTerm))
 }
 
 // writeCrossAccess writes the channels and rules for the other cluster.

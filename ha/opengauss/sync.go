@@ -108,6 +108,7 @@ func (pr *promoter) setSync(ctx context.Context, set ha.SyncSet) error {
 	if set.K == 0 {
 		pr.managed.confirmSync(0)
 	}
+	pr.managed.leaveNormalRole(ctx)
 	return nil
 }
 

@@ -64,7 +64,7 @@ func newSitePair(t *testing.T, north int, account string) *sitePair {
 		n.MustRun(h.Command(t.Context(), "sh", "-ec", "ip -4 addr flush dev eth0; ip addr add "+h.Addr+"/24 dev eth0; ip route add 10.77.0.0/24 dev eth0"))
 		n.Must(os.Symlink(h.Dir, n.Path(h.Addr)))
 	}
-	n.oldNew = []string{"$host:/etc/gausskit", n.Dir + "/$host/etc", "gausskit init --partner", n.Program + " init --partner", "gausskit sdr", n.Program + " sdr --yes"}
+	n.oldNew = []string{"$host:/etc/gausskit", n.Dir + "/$host/etc", "gausskit init --partner", n.Program + " init --partner", "gausskit sdr", n.Program + " sdr --yes --time-out 4m"}
 	n.Explain = func() string {
 		there, _ := n.Gausskit(s.north[0], "status")
 		here, _ := n.Gausskit(s.south[0], "status")
@@ -117,6 +117,7 @@ func (s *sitePair) addSouth() {
 		}
 	}
 	s.awaitCopies(s.south...)
+	s.awaitCopies(s.south[0]) // these rows are newer than the copy
 	copied := s.ServerPID(s.south[0])
 	s.enter(s.north[0], step("gausskit sdr start"))
 	if s.ServerPID(s.south[0]) != copied {
