@@ -59,8 +59,8 @@
 //
 // # Not promised
 //
-// The plans for [ManagerNodes] have been run with openGauss 7.0.0-RC2 on plain files. All other
-// plans have been run only against stand-in programs that reject what the real ones are known to
+// The plans for [ManagerNodes] have been run with openGauss 6.0.2 and 7.0.0-RC2 on plain files. All
+// other plans have been run only against stand-in programs that reject what the real ones are known to
 // reject. No plan has been run on a storage array. A plan does not start or monitor anything after
 // it has finished. Switchover and failover of a dual cluster are not part of this package. The plan
 // does not check that the array is replicating; it asks the operator to confirm this. A
