@@ -19,6 +19,7 @@ require (
 	go.etcd.io/etcd/etcdutl/v3 v3.7.3 // ha/dcs/embedded: restores snapshots
 	go.etcd.io/etcd/pkg/v3 v3.7.3 // ha/dcs/embedded: edits a restored snapshot
 	go.etcd.io/etcd/server/v3 v3.7.3 // ha/dcs/embedded
+	go.etcd.io/raft/v3 v3.7.0 // ha/dcs/embedded: removes a fenced voter from the log
 	go.uber.org/zap v1.28.0 // loggers that are passed in
 	go.yaml.in/yaml/v4 v4.0.0 // ha/member, cmd/gausskit: configuration files
 	golang.org/x/crypto v0.58.0 // plan/sshexec
@@ -60,7 +61,6 @@ require (
 	github.com/tmc/grpc-websocket-proxy v0.0.0-20220101234140-673ab2c3ae75 // indirect
 	github.com/xiang90/probing v0.0.0-20221125231312-a49e3df8f510 // indirect
 	go.etcd.io/bbolt v1.5.0 // indirect
-	go.etcd.io/raft/v3 v3.7.0 // indirect
 	go.opentelemetry.io/auto/sdk v1.2.1 // indirect
 	go.opentelemetry.io/contrib/instrumentation/google.golang.org/grpc/otelgrpc v0.68.0 // indirect
 	go.opentelemetry.io/otel v1.45.0 // indirect

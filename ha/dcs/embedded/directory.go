@@ -59,6 +59,8 @@ type identity struct {
 	Answered string `json:"answered,omitempty"`
 	// CloneOf is an address at which the original store ran while this directory was in use elsewhere.
 	CloneOf string `json:"cloneOf,omitempty"`
+	// LeftTo is the only voter after this node has left a store of two.
+	LeftTo string `json:"leftTo,omitempty"`
 }
 
 // readIdentity returns the node's identity, and reports whether there is data to start from. If the

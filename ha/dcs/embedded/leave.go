@@ -50,14 +50,21 @@ func (n *node) leaveOnRequest(ctx context.Context) {
 			n.exit()
 			return
 		}
-		if report := n.inspect(ctx); !mayStop(n.status(), wish == signalRestart, &report) {
+		report := n.inspect(ctx)
+		if n.leavesPair(&report) {
+			if n.leavePair(ctx, s, &report) {
+				n.exit()
+			}
+			continue
+		}
+		if !mayStop(n.status(), wish == signalRestart, &report) {
 			wait.For(ctx, 2*retryInterval)
 			continue
 		}
 		// Announce the stop first, and then check again. If two nodes stop at the same time, at least one
 		// of them sees the other's announcement. The random pause breaks the tie.
 		n.setStopping(true)
-		report := n.inspect(ctx)
+		report = n.inspect(ctx)
 		if !mayStop(n.status(), wish == signalRestart, &report) {
 			n.setStopping(false)
 			continue

@@ -25,6 +25,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/host/monotime"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -58,6 +59,12 @@ type node struct {
 
 	stuck atomic.Bool // the node exits because it cannot follow the leader with its data
 
+	pair    pairing
+	sealed  atomic.Bool // see pair.Voter
+	editing sync.Mutex  // held while etcd is stopped for a change of its log
+	alone   atomic.Bool // the process exits because it has removed the other voter
+	resumes bool        // the previous process did so
+
 	saving sync.Mutex // serializes writes of the identity
 
 	mu           sync.Mutex
@@ -84,6 +91,7 @@ func newNode(cfg control.Config, log *zap.Logger) (*node, error) {
 	}
 	n := &node{cfg: cfg, dir: directory(cfg.Dir), log: log, peers: cfg.Peers, problem: "starting", instance: rand.Text()}
 	n.client.Store(client)
+	n.pair.clock = monotime.Start()
 	n.asked, n.joined = make(chan struct{}, 1), make(chan struct{}, 1)
 	n.self, _ = cfg.Self()
 	if err := n.dir.installRecovered(); err != nil {
@@ -122,6 +130,9 @@ func (n *node) run(ctx context.Context) error {
 	s := e.Server
 	workers.Go(func() { n.checkHealth(ctx, s) })
 	workers.Go(func() { n.maintain(ctx, s) })
+	if n.resumes {
+		workers.Go(func() { campaign(ctx, s) })
+	}
 	select {
 	case err = <-e.Err():
 	case <-s.StopNotify():
@@ -137,6 +148,8 @@ func (n *node) run(ctx context.Context) error {
 		// Avoid e.Close, which waits several seconds for the clients' watches to end.
 		s.Stop()
 	}
+	n.editing.Lock()
+	defer n.editing.Unlock()
 	return err
 }
 
@@ -158,6 +171,9 @@ func (n *node) local() control.Peer { return control.Peer{Host: n.cfg.ListenHost
 
 // start waits until the node may start etcd, and starts it. It returns nil when ctx ends.
 func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
+	if n.resumes { // a request to the host that is off would only time out
+		return n.startEtcd(ctx, stepRun, nil)
+	}
 	began := time.Now()
 	for ; ctx.Err() == nil; wait.For(ctx, retryInterval) {
 		report := n.inspect(ctx)
@@ -175,6 +191,9 @@ func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
 			next, reason = stepWait, "etcd failed repeatedly; see "+n.dir.log()
 		}
 		obsolete, full := next == stepWait && self.HasData && !meetsRestored(&self, &report), n.dir.isFull(failures)
+		if to := n.identity().LeftTo; next == stepRun && to != "" {
+			next, reason = stepWait, "waiting for "+to+", which has run the store alone since this node stopped"
+		}
 		if full {
 			next, reason = stepWait, "no space left on the disk of "+string(n.dir)
 		}
@@ -339,7 +358,7 @@ func (n *node) status() control.Node {
 	st := control.Node{
 		Peer: n.self, Cluster: n.cfg.Cluster, Peers: n.peers, Role: control.RoleWaiting, Problem: n.problem, Warnings: n.warnings,
 		HasData: n.hasData, StoreID: n.id.StoreID, ID: n.id.ID, Epoch: n.id.Epoch, Generation: n.id.Generation, Members: n.id.Members,
-		Leaving: n.requested == signalLeave, Stopping: n.stopping, LastSnapshot: n.lastSnapshot,
+		Leaving: n.requested == signalLeave, Stopping: n.stopping || n.sealed.Load(), LastSnapshot: n.lastSnapshot,
 		Skipped: n.id.Skipped, Obsolete: n.obsolete, DiskFull: n.diskFull, Instance: n.instance, Failing: n.failing,
 	}
 	if n.id.CloneOf != "" {

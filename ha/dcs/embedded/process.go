@@ -49,6 +49,7 @@ const (
 type launch struct {
 	Config      control.Config
 	Fingerprint string
+	Resumes     bool `json:",omitempty"` // see node.resumes
 }
 
 // Command starts this program again as a store node. [Helper] returns it.
@@ -102,6 +103,7 @@ func runProcess(text string) error {
 	if err != nil {
 		return err
 	}
+	n.resumes = l.Resumes
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() { // ends with the process
@@ -123,7 +125,22 @@ func runProcess(text string) error {
 	if errors.Is(context.Cause(ctx), errDeleted) {
 		return errDeleted
 	}
+	if n.alone.Load() {
+		return l.resume()
+	}
 	return err
+}
+
+// resume replaces this process with a new one. Writes are blocked, and the supervisor would notice an exit only at its next check.
+func (l launch) resume() error {
+	l.Resumes = true
+	text, err := json.Marshal(l)
+	if err != nil {
+		return err
+	}
+	runtime.LockOSThread()
+	priority.Reset() // the new process would keep the priority of this one thread, and leave its others as they are
+	return fmt.Errorf("cannot restart: %w", syscall.Exec("/proc/self/exe", os.Args, []string{variable + "=" + string(text)}))
 }
 
 var errDeleted = errors.New("the store directory was deleted")

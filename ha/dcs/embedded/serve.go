@@ -23,6 +23,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/pair"
 )
 
 // rejection is the error returned when a request is refused without any change to the store.
@@ -37,7 +38,7 @@ func (n *node) serve(ctx context.Context, l net.Listener) {
 		return
 	}
 	server := &http.Server{
-		Handler: n.routes(), ReadHeaderTimeout: requestTimeout, IdleTimeout: time.Minute,
+		Handler: n.routes(ctx), ReadHeaderTimeout: requestTimeout, IdleTimeout: time.Minute,
 		ErrorLog: log.New(io.Discard, "", 0), // rejected clients report the reason themselves
 	}
 	closed := make(chan struct{})
@@ -52,7 +53,7 @@ func (n *node) serve(ctx context.Context, l net.Listener) {
 	<-closed
 }
 
-func (n *node) routes() http.Handler {
+func (n *node) routes(life context.Context) http.Handler {
 	mux := http.NewServeMux()
 	handle := func(pattern string, limit int64, f func(ctx context.Context, body []byte) ([]byte, error)) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -82,6 +83,8 @@ func (n *node) routes() http.Handler {
 		}
 		return nil, rejection{errors.New("etcd is not running")}
 	})
+	handle("POST "+pair.PathProbe, small, func(context.Context, []byte) ([]byte, error) { return n.probe(life) })
+	handle("POST "+pair.PathContinue, small, n.continueAlone)
 	handle("POST "+control.PathJoin, small, n.asLeader(n.admit))
 	handle("POST "+control.PathRemove, small, n.asLeader(n.dismiss))
 	handle("POST "+control.PathHandOver, small, n.asLeader(func(ctx context.Context, s *etcdserver.EtcdServer, _ []byte) error {

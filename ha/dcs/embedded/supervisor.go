@@ -274,7 +274,7 @@ func (s *supervisor) spawn() error {
 		return err
 	}
 	cfg.Certificates.ServerName = s.cfg.Certificates.ServerName
-	text, err := json.Marshal(launch{cfg, s.access + s.settings})
+	text, err := json.Marshal(launch{Config: cfg, Fingerprint: s.access + s.settings})
 	if err != nil {
 		return err
 	}

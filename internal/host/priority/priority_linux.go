@@ -50,6 +50,14 @@ func Raise() (stop func()) {
 	return func() { cancel(); running.Wait() }
 }
 
+// Reset undoes Raise for the calling thread, which should be locked to its goroutine.
+func Reset() {
+	if now, err := unix.SchedGetAttr(0, 0); err == nil && now.Nice == highest {
+		now.Nice = 0
+		_ = unix.SchedSetAttr(0, now, 0) // the thread otherwise keeps its priority
+	}
+}
+
 // RaiseProcess is like Raise for another process, which has one thread.
 func RaiseProcess(pid int) { raise(pid) }
 

@@ -8,6 +8,9 @@ package priority
 // Raise does nothing on this operating system.
 func Raise() (stop func()) { return func() {} }
 
+// Reset does nothing on this operating system.
+func Reset() {}
+
 // RaiseProcess does nothing on this operating system.
 func RaiseProcess(int) {}
 

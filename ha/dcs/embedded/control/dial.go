@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 const (
@@ -81,7 +82,11 @@ func (c *Client) choose(ctx context.Context) (Peer, error) {
 		requests.Go(func() { answers <- c.Status(ctx, p) })
 	}
 	var nodes []Node
-	_, awaitLocal := c.cfg.Self()
+	self, awaitLocal := c.cfg.Self()
+	ready := make(chan struct{})
+	if awaitLocal && len(c.cfg.Peers) == 2 { // the local node may be restarting because the other host is off
+		requests.Go(func() { c.awaitUsable(ctx, self, ready) })
+	}
 	for timeout := time.After(headStart); len(nodes) < len(c.cfg.Peers); {
 		select {
 		case n := <-answers:
@@ -92,6 +97,8 @@ func (c *Client) choose(ctx context.Context) (Peer, error) {
 			}
 		case <-timeout:
 			awaitLocal = false
+		case <-ready:
+			return self, nil
 		}
 		if i := slices.IndexFunc(nodes, c.usable); i >= 0 && !awaitLocal {
 			return nodes[i].Peer, nil
@@ -105,6 +112,16 @@ func (c *Client) choose(ctx context.Context) (Peer, error) {
 	}
 	slices.Sort(reasons)
 	return Peer{}, errors.New("no store node is ready: " + strings.Join(reasons, "; "))
+}
+
+// awaitUsable closes ready when a node serves clients, unless ctx ends first.
+func (c *Client) awaitUsable(ctx context.Context, p Peer, ready chan<- struct{}) {
+	for wait.For(ctx, headStart/6) {
+		if c.usable(c.Status(ctx, p)) {
+			close(ready)
+			return
+		}
+	}
 }
 
 // usable rejects nodes that belong to a different store, such as nodes left over from before a

@@ -1,0 +1,181 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/host/monotime"
+	"github.com/gausskit/gausskit/internal/pair"
+)
+
+// This file is the node's part in a store of two voters whose managers can power off each other's hosts; see package
+// pair. Nothing here runs unless the local manager probes the node.
+
+// pairing is what a node knows as one of two voters.
+type pairing struct {
+	clock monotime.Clock
+
+	mu     sync.Mutex
+	voter  pair.Voter
+	probed bool
+}
+
+func (p *pairing) state() (voter pair.Voter, probed bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.voter, p.probed
+}
+
+// otherVoter returns the number of voters, or 0 if the node is not one of them. If there are two, it also returns the other one.
+func otherVoter(self *control.Node) (voters int, other control.Member) {
+	all := slices.DeleteFunc(slices.Clone(self.Members), func(m control.Member) bool { return m.Learner })
+	i := slices.IndexFunc(all, func(m control.Member) bool { return m.ID == self.ID })
+	if i < 0 || self.Role == control.RoleWaiting {
+		return 0, other
+	}
+	if len(all) == 2 {
+		other = all[1-i]
+	}
+	return len(all), other
+}
+
+// isOpen reports whether the other node is a voter beside this one, and is not sealed.
+func isOpen(self, other *control.Node) bool {
+	_, partner := otherVoter(other)
+	return partner.ID == self.ID && other.StoreID == self.StoreID && !other.Stopping
+}
+
+// probe tries a linearizable read, and returns a [pair.Report].
+func (n *node) probe(ctx context.Context) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(n.cfg.ElectionTimeout, control.DefaultElectionTimeout))
+	defer cancel()
+	before, _ := n.pair.state()
+	self, s := n.status(), n.running()
+	voters, other := otherVoter(&self)
+	p := pair.Probe{Began: n.pair.clock.Since()}
+	var knock sync.WaitGroup
+	if before.Seal != 0 {
+		knock.Go(func() { p.HostAnswered = answers(ctx, other.ControlAddress()) })
+	}
+	if voters == 2 && !before.Armed {
+		status := n.client.Load().Status(ctx, other.Peer)
+		p.PeerOpen = status.ID == other.ID && isOpen(&self, &status)
+	}
+	if s != nil {
+		_, err := s.Range(ctx, &pb.RangeRequest{Key: []byte{0}, CountOnly: true})
+		p.Read = err == nil
+	}
+	knock.Wait()
+	self = n.status()
+	p.Voters, _ = otherVoter(&self)
+	// A host with a failed disk, or one that is shutting down, must not power off the other.
+	if mustSeal := !p.Read && before.Armed && before.Seal == 0; mustSeal && !self.Leaving && n.save(func(*identity) {}) == nil {
+		p.Fresh = pair.Seal(rand.Uint64() | 1)
+	}
+	p.Ended = n.pair.clock.Since()
+
+	n.pair.mu.Lock()
+	defer n.pair.mu.Unlock()
+	var report pair.Report
+	n.pair.voter, report = n.pair.voter.After(p)
+	n.pair.probed = true
+	n.sealed.Store(report.Seal != 0)
+	return json.Marshal(report)
+}
+
+// answers reports whether a host's kernel accepts or refuses a connection.
+func answers(ctx context.Context, address string) bool {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err == nil {
+		_ = conn.Close() // nothing was sent
+	}
+	return err == nil || errors.Is(err, syscall.ECONNREFUSED)
+}
+
+// continueAlone removes the other voter, whose host was off after this node had reported the seal in the request. The node
+// then restarts. Unlike recoverStore, it loses no record, so the managers continue as after an election in the store.
+func (n *node) continueAlone(_ context.Context, body []byte) ([]byte, error) {
+	var seal pair.Seal
+	if err := json.Unmarshal(body, &seal); err != nil {
+		return nil, rejection{err}
+	}
+	n.changes.Lock()
+	defer n.changes.Unlock()
+	n.pair.mu.Lock() // no probe may lift the seal
+	defer n.pair.mu.Unlock()
+	if err := n.pair.voter.MayContinue(seal, false); err != nil {
+		return nil, rejection{err}
+	}
+	voter := n.pair.voter
+	n.pair.voter = pair.Voter{}
+	n.editing.Lock()
+	defer n.editing.Unlock()
+	defer n.exit()
+	s := n.running()
+	s.HardStop()
+	members := control.Node{ID: s.MemberID().String(), Members: membersOf(s, nil)}
+	voters, other := otherVoter(&members)
+	if voters != 2 {
+		return nil, pair.ErrVotersChanged
+	}
+	allow := func(changing bool) error { return voter.MayContinue(seal, changing) }
+	if err := removeFromLog(n.log.Named("etcd").WithOptions(zap.IncreaseLevel(zap.WarnLevel)), n.dir, s, other, allow); err != nil {
+		return nil, err
+	}
+	n.alone.Store(true)
+	n.log.Warn("the other voter's host is off; restarting as the only voter", zap.String("member", other.Name))
+	return nil, n.save(func(id *identity) {
+		id.Epoch, id.Failures = max(id.Epoch+1, time.Now().Unix()), 0
+		id.Members = slices.DeleteFunc(members.Members, func(m control.Member) bool { return m.ID == other.ID })
+	})
+}
+
+// leavesPair reports whether this node should have itself removed before it stops. The other node then continues as the only voter,
+// and its manager has no reason to power off this host.
+func (n *node) leavesPair(r *control.Report) bool {
+	self := n.status()
+	_, probed := n.pair.state()
+	voters, other := otherVoter(&self)
+	if !probed || !self.Leaving || voters != 2 || len(self.Peers) != 2 {
+		return false
+	}
+	stays := r.Node(other.Name)
+	return r.Leader != "" && stays != nil && stays.Serves() && !stays.Leaving
+}
+
+// leavePair asks the other voter to remove this node, and reports whether it has.
+func (n *node) leavePair(ctx context.Context, s *etcdserver.EtcdServer, r *control.Report) (removed bool) {
+	self := n.status()
+	_, other := otherVoter(&self)
+	if r.Leader == self.Name && n.handOver(ctx, s, r) != nil {
+		return false
+	}
+	// etcd stops as soon as it is removed, which cancels ctx.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
+	defer cancel()
+	if err := n.client.Load().Remove(ctx, other.Peer, self.Name); err != nil {
+		n.log.Warn("cannot leave the store; retrying", zap.Error(err))
+		return false
+	}
+	n.log.Info("left the store, so that the other voter continues alone", zap.String("member", other.Name))
+	if err := n.save(func(id *identity) { id.LeftTo, id.Failures = other.Name, 0 }); err != nil {
+		n.log.Warn("cannot record that this node has left the store", zap.Error(err))
+	}
+	return true
+}

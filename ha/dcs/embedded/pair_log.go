@@ -1,0 +1,93 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/types"
+	"go.etcd.io/etcd/pkg/v3/pbutil"
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.etcd.io/etcd/server/v3/storage/datadir"
+	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/host/wait"
+)
+
+// stoppedEtcd is the state of an etcd server that has stopped.
+type stoppedEtcd interface {
+	MemberID() types.ID
+	AppliedIndex() uint64
+}
+
+// removeFromLog writes what this node would have written as the next leader: it commits its whole log, followed by the
+// removal of the other voter. With two voters, every committed entry is in both logs, but a follower may not know that
+// the last ones are committed. A snapshot and etcd's --force-new-cluster would both drop those.
+//
+// Nothing is written if allow returns an error. Its argument is that of [pair.Voter.MayContinue].
+func removeFromLog(log *zap.Logger, dir directory, s stoppedEtcd, other control.Member, allow func(changing bool) error) (err error) {
+	removed, err := types.IDFromString(other.ID)
+	if err != nil {
+		return err
+	}
+	path := datadir.ToWALDir(dir.data())
+	snapshots, err := wal.ValidSnapshotEntries(log, path)
+	if err != nil || len(snapshots) == 0 {
+		return errors.Join(errors.New("cannot find a snapshot in etcd's log"), err)
+	}
+	start := snapshots[len(snapshots)-1]
+	w, err := wal.Open(log, path, start)
+	if err != nil {
+		return fmt.Errorf("cannot open etcd's log: %w", err)
+	}
+	defer func() { err = errors.Join(err, w.Close()) }()
+	_, state, entries, err := w.ReadAll()
+	if err != nil {
+		return fmt.Errorf("cannot read etcd's log: %w", err)
+	}
+	changing := slices.ContainsFunc(entries, func(e *raftpb.Entry) bool { return e.GetIndex() > s.AppliedIndex() && changesVoters(e, removed) })
+	if err := allow(changing); err != nil {
+		return err
+	}
+	// No node has led the next term, because that takes this node's vote.
+	term, index := state.GetTerm()+1, start.GetIndex()+uint64(len(entries))+1
+	removal := &raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode.Enum(), NodeId: new(uint64(removed))}
+	entry := &raftpb.Entry{Type: raftpb.EntryConfChange.Enum(), Term: &term, Index: &index, Data: pbutil.MustMarshalMessage(removal)}
+	if err := w.Save(&raftpb.HardState{Term: &term, Vote: new(uint64(s.MemberID())), Commit: &index}, []*raftpb.Entry{entry}); err != nil {
+		return fmt.Errorf("cannot write to etcd's log: %w", err)
+	}
+	return nil
+}
+
+// changesVoters reports whether an entry changes the membership, other than by removing or moving the given node.
+func changesVoters(e *raftpb.Entry, other types.ID) bool {
+	if e.GetType() == raftpb.EntryNormal {
+		return false
+	}
+	if e.GetType() != raftpb.EntryConfChange {
+		return true
+	}
+	var change raftpb.ConfChange
+	pbutil.MustUnmarshalMessage(&change, e.GetData()) // etcd has written it, and its checksum matches
+	removesOther := change.GetType() == raftpb.ConfChangeRemoveNode && change.GetNodeId() == uint64(other)
+	return !removesOther && change.GetType() != raftpb.ConfChangeUpdateNode
+}
+
+// campaign makes the only voter the leader without an election timeout. etcd does that itself only if the node was
+// already alone before it replayed its log.
+func campaign(ctx context.Context, s *etcdserver.EtcdServer) {
+	self := uint64(s.MemberID())
+	for s.Lead() == 0 && wait.For(ctx, 20*time.Millisecond) {
+		if len(s.Cluster().Members()) == 1 {
+			_ = s.Process(ctx, &raftpb.Message{Type: raftpb.MsgTimeoutNow.Enum(), From: &self, To: &self}) // otherwise the timeout elects it
+		}
+	}
+}

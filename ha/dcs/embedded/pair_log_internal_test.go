@@ -1,0 +1,69 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"errors"
+	"testing"
+
+	"go.etcd.io/etcd/client/pkg/v3/types"
+	"go.etcd.io/etcd/pkg/v3/pbutil"
+	"go.etcd.io/etcd/server/v3/storage/datadir"
+	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/pair"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
+)
+
+// follower is node 1, which has applied the first entry of its log.
+type follower struct{}
+
+func (follower) MemberID() types.ID   { return 1 }
+func (follower) AppliedIndex() uint64 { return 1 }
+
+func TestRemovalCommitsEntriesBeyondTheCommitIndex(t *testing.T) {
+	change := func(kind raftpb.ConfChangeType, node uint64) *raftpb.Entry {
+		return &raftpb.Entry{Type: raftpb.EntryConfChange.Enum(), Data: pbutil.MustMarshalMessage(&raftpb.ConfChange{Type: &kind, NodeId: &node})}
+	}
+	for name, c := range map[string]struct {
+		last *raftpb.Entry
+		want error
+	}{
+		"a record":                       {&raftpb.Entry{Data: []byte("degraded")}, nil},
+		"the removal of the other voter": {change(raftpb.ConfChangeRemoveNode, 2), nil},
+		"the removal of this voter":      {change(raftpb.ConfChangeRemoveNode, 1), pair.ErrVotersChanged},
+		"a third voter":                  {change(raftpb.ConfChangeAddNode, 3), pair.ErrVotersChanged},
+	} {
+		dir := directory(t.TempDir())
+		path := datadir.ToWALDir(dir.data())
+		entries := []*raftpb.Entry{change(raftpb.ConfChangeAddNode, 2), c.last}
+		for i, e := range entries {
+			e.Term, e.Index = new(uint64(5)), new(uint64(i+1))
+		}
+		w, err := wal.Create(zap.NewNop(), path, nil)
+		testkit.Must(t, err)
+		testkit.Must(t, w.Save(&raftpb.HardState{Term: new(uint64(5)), Commit: new(uint64(1))}, entries))
+		testkit.Must(t, w.Close())
+
+		allow := func(changing bool) error { return pair.Voter{Seal: 1}.MayContinue(1, changing) }
+		if err := removeFromLog(zap.NewNop(), dir, follower{}, control.Member{ID: "2"}, allow); !errors.Is(err, c.want) {
+			t.Errorf("%s: removeFromLog returned %v, want %v", name, err, c.want)
+		}
+		w, err = wal.OpenForRead(zap.NewNop(), path, &walpb.Snapshot{Index: new(uint64(0)), Term: new(uint64(0))})
+		testkit.Must(t, err)
+		_, state, entries, err := w.ReadAll()
+		testkit.Must(t, err) // ReadAll has closed the files
+		wantCommit, wantEntries := uint64(3), 3
+		if c.want != nil {
+			wantCommit, wantEntries = 1, 2
+		}
+		if state.GetCommit() != wantCommit || len(entries) != wantEntries {
+			t.Errorf("%s: %d of %d entries are committed, want %d of %d", name, state.GetCommit(), len(entries), wantCommit, wantEntries)
+		}
+	}
+}
