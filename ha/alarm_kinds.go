@@ -38,6 +38,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmNoCluster, severity: SeverityCritical},
 	{code: AlarmDatabaseReplaced, severity: SeverityCritical},
 	{code: AlarmStoreRecovery, severity: SeverityCritical, shared: true},
+	{code: "host-unreachable", severity: SeverityCritical},
 	{code: AlarmNoNewConnections, severity: SeverityCritical},
 	{code: AlarmUnconfirmedCommits, severity: SeverityCritical},
 	{code: AlarmSuperseded, severity: SeverityCritical},
@@ -50,6 +51,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmDiskFull, severity: SeverityCritical},
 	{code: AlarmCertificateExpired, severity: SeverityCritical},
 
+	{code: "host-fenced", severity: SeverityWarning},
 	{code: AlarmFailSafeActive, severity: SeverityWarning},
 	{code: AlarmStoreUnreachable, severity: SeverityWarning, shared: true},
 	{code: AlarmPrimaryUnmanaged, severity: SeverityWarning},

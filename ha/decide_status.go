@@ -35,6 +35,7 @@ func (d *decider) status() MemberStatus {
 	st.QualifiedNames, st.CustomPolicy = s.CanQualify, s.CustomPolicy
 	st.ManagerVersion, st.EmbeddedStore = s.Version, s.EmbeddedStore
 	st.CanHalt, st.DataCheck = s.CanHalt, d.in.View.Obs.DataCheck
+	st.StoreVoters.Fences = d.in.View.StoreVoters.Fences
 	if d.state == StatePrimary { // a change of a standby's status would restart an election
 		st.StoreVoters = d.in.View.StoreVoters
 	}

@@ -79,7 +79,7 @@ func (c *Cluster) forecast(primary *Member, wall int64, policy Policy) *Failover
 			Limited:  true,
 		}
 	}
-	if f := primary.Status.StoreVoters.without(primary.Name); f != nil {
+	if f := storeObstacle(primary, c.Member(p.Chosen)); f != nil {
 		return f
 	}
 	f := &FailoverForecast{Successor: p.Chosen, Lossless: p.Loss.Kind == LossSafe, Behind: p.Behind, DelaySeconds: limit.delay.Seconds()}

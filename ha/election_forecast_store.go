@@ -13,11 +13,13 @@ import (
 
 // An election needs a store that accepts writes, so the store's state is an input of the forecast.
 
-// StoreVoters describes a store whose voters run on the members' hosts; see [Node.SetStoreVoters]. Both fields are
+// StoreVoters describes a store whose voters run on the members' hosts; see [Node.SetStoreVoters]. All and Down are
 // lists of names, separated by commas.
 type StoreVoters struct {
 	All  string `json:"all,omitempty"`
 	Down string `json:"down,omitempty"` // those that do not take part in the store
+	// Fences is described at [Node.SetStoreFences]. Standbys report it too.
+	Fences bool `json:"fences,omitempty"`
 }
 
 // SetStoreVoters reports the voters of a store that runs on the members' hosts, and those of them that are down. A
@@ -31,10 +33,32 @@ func (n *Node) SetStoreVoters(all, down []MemberID) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if next := (StoreVoters{All: join(all), Down: join(down)}); next != n.mu.voters {
+	if next := (StoreVoters{All: join(all), Down: join(down), Fences: n.mu.voters.Fences}); next != n.mu.voters {
 		n.mu.voters = next
 		n.signalReport()
 	}
+}
+
+// SetStoreFences reports whether this member's host would keep a store of two voters running after the loss of the other
+// host, by fencing it. Like [Node.SetStoreVoters], it affects only the forecast.
+func (n *Node) SetStoreFences(fences bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if fences != n.mu.voters.Fences {
+		n.mu.voters.Fences = fences
+		n.signalReport()
+	}
+}
+
+// storeObstacle returns the forecast if the successor would have no store after the loss of the primary's host, and otherwise nil.
+func storeObstacle(primary, successor *Member) *FailoverForecast {
+	switch {
+	case successor.Status.StoreVoters.Fences:
+		return nil
+	case primary.Status.StoreVoters.Fences:
+		return &FailoverForecast{Obstacle: fmt.Sprintf("%s could not run the store alone: its node is not a voter yet, or its member file has no fence device", successor.Name)}
+	}
+	return primary.Status.StoreVoters.without(primary.Name)
 }
 
 // storeVoters returns what the program has reported with SetStoreVoters.
@@ -55,6 +79,10 @@ func (v StoreVoters) without(primary MemberID) *FailoverForecast {
 		return nil
 	}
 	text := fmt.Sprintf("without the host of %s, the store would have %d of its %d voters, and no majority", primary, len(left), len(all))
+	if len(all) == 2 {
+		text += `. The loss of either host stops writes until you run "gausskit store recover" and "gausskit failover --force"`
+		return &FailoverForecast{Obstacle: text + "; configure a fence device, or add a member or a witness", Intended: true}
+	}
 	if len(all) < 3 {
 		return &FailoverForecast{Obstacle: text + "; add a member or a witness", Intended: true}
 	}

@@ -16,6 +16,7 @@ func TestForecastCountsTheStoresVoters(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		all, down string
+		fence     []ha.MemberID // the members that would fence the other voter
 		obstacle  string
 		alarm     bool
 	}{
@@ -28,9 +29,15 @@ func TestForecastCountsTheStoresVoters(t *testing.T) {
 		{name: "one of five is down", all: "m1,m2,m3,w1,w2", down: "w1"},
 		{name: "one of four is down", all: "m1,m2,m3,w", down: "w", obstacle: "2 of its 4 voters", alarm: true},
 		{name: "two voters", all: "m1,m2", obstacle: "add a member or a witness"},
+		{name: "two voters that fence", all: "m1,m2", fence: []ha.MemberID{"m1", "m2", "m3"}},
+		{name: "the standby has not rejoined", all: "m1", fence: []ha.MemberID{"m1"}, obstacle: "not a voter yet", alarm: true},
 	} {
 		voters := of("m1", func(s *ha.MemberStatus) { s.StoreVoters = ha.StoreVoters{All: c.all, Down: c.down} })
-		s := ha.StatusOf("c1", led(3, confirmedByBoth, voters))
+		records := led(3, confirmedByBoth, voters)
+		for _, name := range c.fence {
+			records.Member(name).Status.StoreVoters.Fences = true
+		}
+		s := ha.StatusOf("c1", records)
 		if f := s.Failover; (f.Successor == "") != (c.obstacle != "") || !strings.Contains(f.Obstacle, c.obstacle) {
 			t.Errorf("%s: forecast = %+v, want the obstacle %q", c.name, f, c.obstacle)
 		}

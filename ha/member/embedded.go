@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/pair"
 )
 
 // hasNoStore reports whether the configuration does not mention a store. The member then
@@ -167,6 +168,8 @@ func (k *checker) embedded(s *Store, key string) {
 	timeout := cmp.Or(time.Duration(e.ElectionTimeout), control.DefaultElectionTimeout)
 	k.add(timeout < control.MinElectionTimeout || timeout > control.MaxElectionTimeout, key+".electionTimeout",
 		"%v: want %v to %v", timeout, control.MinElectionTimeout, control.MaxElectionTimeout)
+	k.add(timeout > pair.MaxProbeTimeout && k.c.pairPeer() != "", key+".electionTimeout", "%v: want at most %v with two hosts that fence each other",
+		timeout, pair.MaxProbeTimeout)
 	k.add(e.Dir != "" && !filepath.IsAbs(e.Dir), key+".dir", "%q: want an absolute path", e.Dir)
 	inside := k.c.DataDir != "" && engine.ResolvesWithin(k.c.DataDir, k.c.storeDir())
 	k.add(inside && !k.c.Witness, key+".dir", "must be outside dataDir, which a new copy of the database replaces")

@@ -33,7 +33,7 @@ func newFenceDevices(config func() *Config) *fenceDevices {
 }
 
 // fencer returns nil if the configuration has no way to fence a host.
-func (c *Config) fencer(devices *fenceDevices) ha.Fencer {
+func (c *Config) fencer(devices ha.Fencer) ha.Fencer {
 	switch {
 	case c.Fence.enabled():
 		return devices
@@ -63,6 +63,15 @@ func (f *fenceDevices) power(ctx context.Context, name ha.MemberID) (on bool, er
 		return err
 	})
 	return on, err
+}
+
+// isOff is like power for a caller that relies on the answer.
+func (f *fenceDevices) isOff(ctx context.Context, name ha.MemberID) (bool, error) {
+	if f.isWrong(name) {
+		return false, errWrongDevice
+	}
+	on, err := f.power(ctx, name)
+	return err == nil && !on, err
 }
 
 // check returns the reason why a member's host could not be powered off. It calls isRunning only after the device

@@ -50,7 +50,8 @@ type Member struct {
 	tookOver atomic.Bool             // the node has left shadow mode
 	observer atomic.Pointer[ha.Node] // answers health checks after a hand-back; nil until then
 
-	storeNode control.Process // nil with an external etcd
+	storeNode  control.Process // nil with an external etcd
+	pairFencer *pairFencer
 
 	life        context.Context // for the goroutines that run beside the node
 	end         context.CancelFunc
@@ -169,7 +170,8 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.asker, _ = node.Pledges.(*asker)
 	m.address = node.ManagerAddress
 	node.Hook = hook(m.Config) // picks up reloads
-	node.Fencer = cfg.fencer(m.fencer)
+	m.pairFencer = &pairFencer{powerDevice: m.fencer}
+	node.Fencer = cfg.fencer(m.pairFencer)
 	checker := m.newDataChecker(store)
 	node.CheckData, node.CheckSource = checker.State, m.checkSource(store, checker)
 	m.copyServerLog()

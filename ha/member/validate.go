@@ -178,7 +178,7 @@ func (k *checker) node() {
 	c := k.c
 	cfg := ha.Config{
 		Cluster: c.Cluster, Name: c.Name, Address: c.Address, Tags: c.Tags, Settings: c.Settings, Source: c.StandbyOf, Shadow: c.Shadow,
-		Store: dcs.Store((*etcd.Store)(nil)), Engine: (*postgres.Engine)(nil), Fencer: c.fencer(nil),
+		Store: dcs.Store((*etcd.Store)(nil)), Engine: (*postgres.Engine)(nil), Fencer: c.fencer(new(fenceDevices)),
 	}
 	switch {
 	case c.sharesStorage():

@@ -48,6 +48,8 @@ var alarms = map[string]string{ // read-only
 	"group-copying":          "the database is being copied to members of the DCF group",
 	"fence-blocked":          "a member cannot power off the primary's host",
 	"fence-device-failing":   "a member cannot power off a standby's host",
+	"host-fenced":            "one of two hosts is powered off",
+	"host-unreachable":       "one of two hosts is lost, and the other cannot continue alone",
 	"hook-unusable":          "the program of a hook cannot be run",
 	"leftover-logical-slots": "it has logical replication slots that no subscriber reads",
 	"logical-slots-at-risk":  "a failover could lose a logical replication slot",

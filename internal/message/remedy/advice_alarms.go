@@ -424,6 +424,16 @@ var alarmAdvice = append([]advice{ // read-only
 			"connection and credentials.",
 	},
 	{
+		code:     "host-fenced",
+		messages: []string{"the host of … was lost and is off, so the cluster runs on one host"},
+		do:       "Repair the host or its link, and power it on. It rejoins by itself.",
+	},
+	{
+		code:     "host-unreachable",
+		messages: []string{"the store has no majority without …, "},
+		do:       "Start the other member, or restore the link or the device. If that host is lost for good, [continue without it](../deploy/two-hosts.md#continue-without-a-confirmation).",
+	},
+	{
 		code:     "store-degraded",
 		messages: []string{},
 		do:       "If a host is restarting, wait. Otherwise run `gausskit store status`, and start the member or witness that it names, or read `store.log` in its store directory. For a host that is permanently lost, see [the embedded store](../deploy/store.md#the-embedded-store).",

@@ -65,6 +65,8 @@ var causation = []struct { // read-only
 	{codes{"certificate-expired"}, anyMember, codes{cause.ReplicationRejected}},
 	{codes{"foreign-standby"}, anyMember, codes{"not-streaming"}},
 	{codes{"store-unreachable", "store-full"}, anyMember, codes{"fail-safe-active", "primary-without-lease", "no-primary"}},
+	{codes{"host-unreachable"}, anyMember, codes{"store-unreachable", "no-primary", "writes-blocked"}},
+	{codes{"host-fenced"}, anyMember, codes{"manager-down", "degraded", "no-failover-candidate"}},
 	{hostLost, sameMember, codes{"primary-without-lease"}},
 	{hostLost, anyMember, codes{"store-degraded", "fail-safe-unavailable", "majority-lost"}},
 	{outOfService, aStandby, codes{cause.AwaitsStandbys, "degraded", "no-failover-candidate", "wal-retention"}},
