@@ -73,6 +73,11 @@ var rules = [...]Rule{ // read-only
 	{"V2", "a standby that receives no WAL suspects a failure within a bounded time, even if the primary's server answers pings"},
 	{"L1", "a server is promoted only after the required fencing level is reached, and the store keeps track of the members that still have to be fenced"},
 
+	// Two hosts that fence each other.
+	{"T1", "of two store nodes, one continues alone only if the other has not continued without it"},
+	{"T2", "after a failure of the link between two hosts, only one is powered off if the devices act within their timeout, and it is the standby's if they work"},
+	{"T3", "no host is powered off because of a planned stop, a reboot or a switchover"},
+
 	// Rules that prevent the unnecessary loss of a primary.
 	{"N1", "a primary in quorum mode does not stop merely because its lease expires"},
 	{"N2", "a manager never releases the leader lock based on records that are older than the lock"},

@@ -105,6 +105,7 @@ type Options struct {
 
 	estimates bool // the engines report Observation.RecoveryTime
 	clients   bool // clients take part in planned changes
+	twoHosts  bool // the store's voters run on the hosts of the two members
 }
 
 func (o Options) withDefaults() Options {
@@ -151,6 +152,7 @@ type Cluster struct {
 	volume    volume
 	other     other
 	twin      twin
+	pair      *twoHosts // nil if the store has hosts of its own
 	requests  int
 	decisions int64
 	resets    int // machine resets caused by watchdogs
@@ -178,6 +180,9 @@ func NewCluster(o Options) *Cluster {
 	c.judge.init(c)
 	for i := range o.Members {
 		c.members = append(c.members, newMember(c, i))
+	}
+	if o.twoHosts {
+		c.pair = newTwoHosts(c)
 	}
 	first := c.members[0].db
 	if o.Source && o.Storage {
@@ -233,6 +238,7 @@ func (c *Cluster) Run(d time.Duration) {
 // after an event.
 func (c *Cluster) runUntil(end int64, done func() bool) bool {
 	for len(c.agenda.heap) > 0 && c.agenda.heap[0].at <= end && c.judge.broken == "" {
+		c.pair.update()
 		e := c.agenda.next()
 		c.now = e.at
 		if c.intercept != nil && c.intercept(e) {
@@ -346,7 +352,12 @@ const (
 )
 
 // reaches reports whether the network currently delivers messages from one address to another.
-func (c *Cluster) reaches(from, to int) bool { return !c.cut[from][to] }
+func (c *Cluster) reaches(from, to int) bool {
+	if c.pair != nil && max(from, to) == atStore {
+		return c.pair.reachesStore(min(from, to))
+	}
+	return !c.cut[from][to]
+}
 
 // store is the simulated coordination store. It has a key-value tree and its own clock, and can be
 // taken down.

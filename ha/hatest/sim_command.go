@@ -97,6 +97,13 @@ import (
 //	data-checks on|off                              check the source and the result of each rewind or copy
 //	corrupt <member> on|off                         damage its tables
 //
+// These commands need [ThemeTwoHosts]:
+//
+//	device <member> works|slow|fails|hangs|denies|late   its calls of the other host's device
+//	reboot <member> <duration>                      a planned stop, after which the host is off for that long
+//	kill-store-node <member>
+//	cut-link                                        between the two hosts, both ways; the client still reaches both
+//
 // A place is a member, "store" or "client". A member can also be given as "primary" (the one whose
 // server accepts writes), "standby" (the first whose server does not), "main" (the holder of the
 // leader lock), "parent:<member>" (the one that this member's server is set to follow) or "all"
@@ -280,6 +287,12 @@ var verbs = map[string]verbOf{ // read-only
 	"settle":  {1, 1, false, doSettle},
 	"serve":   {1, 1, false, doServe},
 	"source":  {1, 1, false, doSource}, "follow-cluster": {0, 1, false, doFollowCluster}, "partner": plain(doPartner), "promote-cluster": {0, 1, false, doPromoteCluster},
+
+	"device": onTwoHosts(2, doDevice), "reboot": onTwoHosts(2, doReboot), "kill-store-node": onTwoHosts(1, doKillStoreNode),
+	"cut-link": plain(func(c *Cluster) {
+		c.Cut("m1", "m2")
+		c.Cut("m2", "m1")
+	}),
 
 	"snapshot":      withGate(onMember((*Cluster).takeSnapshot)),
 	"restore":       withGate(verbOf{2, 2, true, doRestore}),

@@ -198,6 +198,9 @@ func (m *member) perform(a *ha.Action) error {
 	}
 	switch a.Kind {
 	case ha.ActFence:
+		if m.c.pair != nil {
+			return m.c.pair.fence(m, a)
+		}
 		return m.fence(a.To)
 	case ha.ActHook:
 		if err := m.askHook(a); err != nil {

@@ -145,6 +145,7 @@ func (c *Cluster) Crash(name ha.MemberID) {
 		return
 	}
 	m.tell("machine crashes")
+	c.pair.crashed(m)
 	m.up, m.device.fires = false, 0
 	m.barrier++
 	m.endManager()
@@ -157,6 +158,7 @@ func (c *Cluster) Crash(name ha.MemberID) {
 func (c *Cluster) KillNode(name ha.MemberID) {
 	if m := c.member(name); m != nil && m.alive {
 		m.tell("manager is killed")
+		c.pair.noteFault()
 		m.suspect()
 		m.endManager()
 	}
@@ -295,6 +297,7 @@ func (c *Cluster) WakeServer(name ha.MemberID) {
 func (c *Cluster) Freeze(name ha.MemberID) {
 	if m := c.member(name); m != nil && m.alive && !m.frozen {
 		m.tell("manager freezes")
+		c.pair.noteFault()
 		m.frozen = true
 		m.suspect()
 	}
@@ -325,6 +328,7 @@ func (c *Cluster) FailNext(name ha.MemberID, kind ha.ActionKind, how Fate) {
 // FateCrashBefore, it can inject a crash at any call.
 func (c *Cluster) FailLater(name ha.MemberID, kind ha.ActionKind, n int, how Fate) {
 	if m := c.member(name); m != nil {
+		c.pair.noteFault()
 		m.fates = append(m.fates, fateOf{kind: kind, skip: n, how: how})
 	}
 }

@@ -38,6 +38,10 @@ func (j *judge) durable(m *member) {
 	if m.barred() && m != j.led {
 		j.fail("C4: %s was promoted although it is a cascade standby that is not promotable", m.name)
 	}
+	if lost > 0 && c.pair != nil {
+		j.fail("durability: %d acknowledged rows are missing on %s, which is one of two hosts", lost, m.name)
+		return
+	}
 	if promised > 0 {
 		j.fail("durability: %d rows that standbys had confirmed are missing on the new primary %s", promised, m.name)
 		return

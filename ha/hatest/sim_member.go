@@ -226,6 +226,7 @@ func (m *member) boot() {
 		m.self.Claim = "disk of " + string(m.name)
 	}
 	m.tell("manager started")
+	m.c.pair.managerStarted(m)
 	m.later(0, func() {
 		m.watch()
 		m.decide(nil, false)
@@ -288,6 +289,7 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 		m.leaveDevice()
 		m.alive = false
 		m.run++
+		c.pair.managerStopped(m)
 		if m.c.healed {
 			m.boot()
 		}

@@ -183,7 +183,10 @@ func (c *Cluster) HealAll() {
 	c.tell("all faults end")
 	c.healed = true
 	defer func() { c.healed = false }()
-	c.StoreUp()
+	if c.pair == nil {
+		c.StoreUp()
+	}
+	c.pair.healDevices()
 	c.cut = [maxMembers + 2][maxMembers + 2]bool{}
 	c.writer.big = false
 	for _, m := range c.members {

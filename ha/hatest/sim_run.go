@@ -143,7 +143,9 @@ func RunSchedule(o Options, s Schedule) Report {
 			c.judge.fail("script: %v", err)
 		}
 	}
-	c.Run(max(0, faultTime-c.Now()))
+	if !o.twoHosts { // its schedules are short, because many are needed to hit the narrow windows
+		c.Run(max(0, faultTime-c.Now()))
+	}
 	healed = true
 	c.finish()
 	o = c.opt

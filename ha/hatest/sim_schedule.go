@@ -174,6 +174,9 @@ const (
 	// ThemeData restores snapshots, starts servers by hand, recycles and archives WAL, damages tables,
 	// and cuts the power of hosts that run without fsync.
 	ThemeData = numThemes + 5
+	// ThemeTwoHosts runs two members whose hosts also run the store, and fence each other. Links fail in one or
+	// both directions, devices are slow or fail, and both hosts reboot. [ThemeOf] does not choose it.
+	ThemeTwoHosts = numThemes + 6
 )
 
 // ThemeOf returns the theme of a seed.
@@ -207,6 +210,8 @@ func ThemedOptions(seed uint64, members int, theme Theme) Options {
 		return sourceOptions(o, seed)
 	case ThemeFailSafe:
 		return failSafeOptions(o, seed)
+	case ThemeTwoHosts:
+		return pairOptions(o, seed)
 	case ThemeData:
 		o.Gate, o.Late = true, 0
 		return o
@@ -232,6 +237,11 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	}
 	if theme == ThemeData && !o.Gate {
 		theme = Theme(seed % uint64(numThemes))
+	}
+	if o.twoHosts {
+		g.pairTheme()
+		slices.SortStableFunc(g.steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
+		return g.steps
 	}
 	if o.Group || theme == ThemeDCF {
 		g.groupTheme()

@@ -156,6 +156,9 @@ func (m *member) ask(a *ha.Action) {
 	}
 	restores := c.store.restores
 	c.after(there, func() {
+		if c.store.down {
+			c.pair.keep(m, a)
+		}
 		if c.store.down || !c.reaches(m.i, atStore) || c.store.restores != restores {
 			return
 		}

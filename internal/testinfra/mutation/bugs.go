@@ -26,7 +26,8 @@ const (
 func Bugs() []Mutation {
 	return slices.Concat(
 		roleBugs(), promotionBugs(), standbyBugs(), writesBugs(), restartBugs(), dataBugs(), safeguardBugs(), refusalBugs(), holeBugs(),
-		cascadeBugs(), pledgeBugs(), recoveryBugs(), gateBugs(), shadowBugs(), dcfBugs(), storageBugs(), reformBugs(), storageFollowBugs(), sourceBugs(), partnerBugs())
+		cascadeBugs(), pledgeBugs(), pairBugs(), recoveryBugs(), gateBugs(),
+		shadowBugs(), dcfBugs(), storageBugs(), reformBugs(), storageFollowBugs(), sourceBugs(), partnerBugs())
 }
 
 func roleBugs() []Mutation {
