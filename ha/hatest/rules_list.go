@@ -75,7 +75,7 @@ var rules = [...]Rule{ // read-only
 
 	// Two hosts that fence each other.
 	{"T1", "of two store nodes, one continues alone only if the other has not continued without it"},
-	{"T2", "after a failure of the link between two hosts, only one is powered off if the devices act within their timeout, and it is the standby's if they work"},
+	{"T2", "in lease mode, after a failure of the link between two hosts, only one is powered off if the devices act within their timeout, and it is the standby's if they work"},
 	{"T3", "no host is powered off because of a planned stop, a reboot or a switchover"},
 
 	// Rules that prevent the unnecessary loss of a primary.

@@ -269,7 +269,7 @@ func (h *pairHost) clock() time.Duration { return time.Duration(clock{ppm: h.m.p
 
 // continueAlone is a manager's request to its node after a confirmed power-off.
 func (p *twoHosts) continueAlone(h *pairHost, seal pair.Seal, ended pair.Ended) {
-	if err := h.voter.MayContinue(seal, false); err != nil {
+	if err := h.voter.MayContinue(seal); err != nil {
 		h.m.tell("store node does not continue alone: %v", err)
 		return
 	}

@@ -144,7 +144,8 @@ func (j *pairJudge) noteLink(p *twoHosts) {
 
 func (j *pairJudge) poweredOff(p *twoHosts, h *pairHost) {
 	j.switched[h.m.i] = true
-	onlyLinkFailed := j.faults == 1 && j.first != nil
+	// In quorum mode, a standby that has lost its stream can win an election as soon as the link is back.
+	onlyLinkFailed := j.faults == 1 && j.first != nil && !p.c.judge.byQuorum()
 	switch {
 	case j.faults == 0:
 		p.c.judge.fail("T3: %s is powered off, although nothing has failed", h.m.name)

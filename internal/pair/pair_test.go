@@ -35,7 +35,7 @@ func TestArmingAndSealing(t *testing.T) {
 		if v.Armed != c.armed || v.Seal != c.seal {
 			t.Errorf("%s: armed %t with seal %d, want %t with %d", name, v.Armed, v.Seal, c.armed, c.seal)
 		}
-		if err := v.MayContinue(7, false); (err == nil) != (c.seal == 7) {
+		if err := v.MayContinue(7); (err == nil) != (c.seal == 7) {
 			t.Errorf("%s: MayContinue(7) = %v with seal %d", name, err, v.Seal)
 		}
 	}

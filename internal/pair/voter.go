@@ -92,21 +92,11 @@ func (v Voter) After(p Probe) (Voter, Report) {
 	return v, r
 }
 
-// The reasons why a node does not continue alone.
-var (
-	ErrUnsealed      = errors.New("the store has had a majority, or its node has restarted, since the device was called")
-	ErrVotersChanged = errors.New("the node's log has an unfinished change of the voters")
-)
-
 // MayContinue returns nil if the node may become the only voter. The other host was off at some time after the node had
-// reported the given seal. changing is true if an entry that the node has not applied adds a voter or removes this one:
-// the other node may then have committed entries without this one.
-func (v Voter) MayContinue(seal Seal, changing bool) error {
-	switch {
-	case seal == 0 || seal != v.Seal:
-		return ErrUnsealed
-	case changing:
-		return ErrVotersChanged
+// reported the given seal.
+func (v Voter) MayContinue(seal Seal) error {
+	if seal == 0 || seal != v.Seal {
+		return errors.New("the store has had a majority, or its node has restarted, since the device was called")
 	}
 	return nil
 }

@@ -60,10 +60,9 @@ type node struct {
 	stuck atomic.Bool // the node exits because it cannot follow the leader with its data
 
 	pair    pairing
-	sealed  atomic.Bool // see pair.Voter
-	editing sync.Mutex  // held while etcd is stopped for a change of its log
-	alone   atomic.Bool // the process exits because it has removed the other voter
-	resumes bool        // the previous process did so
+	sealed  atomic.Bool             // see pair.Voter
+	removes atomic.Pointer[removal] // for the next process
+	resumes *removal                // from the previous process
 
 	saving sync.Mutex // serializes writes of the identity
 
@@ -130,7 +129,7 @@ func (n *node) run(ctx context.Context) error {
 	s := e.Server
 	workers.Go(func() { n.checkHealth(ctx, s) })
 	workers.Go(func() { n.maintain(ctx, s) })
-	if n.resumes {
+	if n.resumes != nil {
 		workers.Go(func() { campaign(ctx, s) })
 	}
 	select {
@@ -138,6 +137,9 @@ func (n *node) run(ctx context.Context) error {
 	case <-s.StopNotify():
 		err = errors.New("etcd stopped, most likely because this node was removed from the store")
 	case <-ctx.Done():
+		if n.removes.Load() != nil {
+			return nil // as in a crash, because s.Stop would wait seconds for requests to the host that is off
+		}
 		n.log.Info("stopping")
 		n.setStopping(true)
 		failures := 0
@@ -148,8 +150,6 @@ func (n *node) run(ctx context.Context) error {
 		// Avoid e.Close, which waits several seconds for the clients' watches to end.
 		s.Stop()
 	}
-	n.editing.Lock()
-	defer n.editing.Unlock()
 	return err
 }
 
@@ -171,8 +171,11 @@ func (n *node) local() control.Peer { return control.Peer{Host: n.cfg.ListenHost
 
 // start waits until the node may start etcd, and starts it. It returns nil when ctx ends.
 func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
-	if n.resumes { // a request to the host that is off would only time out
-		return n.startEtcd(ctx, stepRun, nil)
+	if n.resumes != nil {
+		if err := n.completeRemoval(*n.resumes); err != nil {
+			return nil, fmt.Errorf("cannot continue without %s: %w", n.resumes.Other.Name, err)
+		}
+		return n.startEtcd(ctx, stepRun, nil) // a request to the host that is off would only time out
 	}
 	began := time.Now()
 	for ; ctx.Err() == nil; wait.For(ctx, retryInterval) {

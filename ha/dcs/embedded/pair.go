@@ -92,6 +92,9 @@ func (n *node) probe(ctx context.Context) ([]byte, error) {
 
 	n.pair.mu.Lock()
 	defer n.pair.mu.Unlock()
+	if n.removes.Load() != nil {
+		return nil, rejection{errors.New("the node is restarting")} // its seal must stay
+	}
 	var report pair.Report
 	n.pair.voter, report = n.pair.voter.After(p)
 	n.pair.probed = true
@@ -108,41 +111,48 @@ func answers(ctx context.Context, address string) bool {
 	return err == nil || errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// continueAlone removes the other voter, whose host was off after this node had reported the seal in the request. The node
-// then restarts. Unlike recoverStore, it loses no record, so the managers continue as after an election in the store.
+// removal passes from a node that may continue alone to the process that replaces it. It is never saved, so it does not
+// outlive a loss of power.
+type removal struct {
+	ID      string // this node's
+	Other   control.Member
+	Applied uint64 // the log had been applied this far when the node had these two voters
+}
+
+// continueAlone restarts the node without the other voter, whose host was off after this node had reported the seal in the
+// request. Unlike recoverStore, it loses no record, so the managers continue as after an election in the store.
 func (n *node) continueAlone(_ context.Context, body []byte) ([]byte, error) {
 	var seal pair.Seal
 	if err := json.Unmarshal(body, &seal); err != nil {
 		return nil, rejection{err}
 	}
-	n.changes.Lock()
-	defer n.changes.Unlock()
-	n.pair.mu.Lock() // no probe may lift the seal
+	n.pair.mu.Lock()
 	defer n.pair.mu.Unlock()
-	if err := n.pair.voter.MayContinue(seal, false); err != nil {
+	if err := n.pair.voter.MayContinue(seal); err != nil {
 		return nil, rejection{err}
 	}
-	voter := n.pair.voter
-	n.pair.voter = pair.Voter{}
-	n.editing.Lock()
-	defer n.editing.Unlock()
-	defer n.exit()
-	s := n.running()
-	s.HardStop()
-	members := control.Node{ID: s.MemberID().String(), Members: membersOf(s, nil)}
-	voters, other := otherVoter(&members)
+	applied := n.running().AppliedIndex() // first, so that the members are at least as new
+	self := n.status()
+	voters, other := otherVoter(&self)
 	if voters != 2 {
-		return nil, pair.ErrVotersChanged
+		return nil, rejection{errVotersChanged}
 	}
-	allow := func(changing bool) error { return voter.MayContinue(seal, changing) }
-	if err := removeFromLog(n.log.Named("etcd").WithOptions(zap.IncreaseLevel(zap.WarnLevel)), n.dir, s, other, allow); err != nil {
-		return nil, err
-	}
-	n.alone.Store(true)
+	n.removes.Store(&removal{ID: self.ID, Other: other, Applied: applied})
 	n.log.Warn("the other voter's host is off; restarting as the only voter", zap.String("member", other.Name))
-	return nil, n.save(func(id *identity) {
+	n.exit()
+	return nil, nil
+}
+
+// completeRemoval executes the previous process's decision, before etcd starts.
+func (n *node) completeRemoval(r removal) error {
+	n.changes.Lock()
+	defer n.changes.Unlock()
+	if err := removeFromLog(n.log.Named("etcd").WithOptions(zap.IncreaseLevel(zap.WarnLevel)), n.dir, r); err != nil {
+		return err
+	}
+	return n.save(func(id *identity) {
 		id.Epoch, id.Failures = max(id.Epoch+1, time.Now().Unix()), 0
-		id.Members = slices.DeleteFunc(members.Members, func(m control.Member) bool { return m.ID == other.ID })
+		id.Members = slices.DeleteFunc(slices.Clone(id.Members), func(m control.Member) bool { return m.ID != r.ID })
 	})
 }
 

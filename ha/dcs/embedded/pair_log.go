@@ -18,27 +18,25 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
-// stoppedEtcd is the state of an etcd server that has stopped.
-type stoppedEtcd interface {
-	MemberID() types.ID
-	AppliedIndex() uint64
-}
+// errVotersChanged means that the other node may have committed entries without this one.
+var errVotersChanged = errors.New("the node's log has an unfinished change of the voters")
 
 // removeFromLog writes what this node would have written as the next leader: it commits its whole log, followed by the
 // removal of the other voter. With two voters, every committed entry is in both logs, but a follower may not know that
 // the last ones are committed. A snapshot and etcd's --force-new-cluster would both drop those.
-//
-// Nothing is written if allow returns an error. Its argument is that of [pair.Voter.MayContinue].
-func removeFromLog(log *zap.Logger, dir directory, s stoppedEtcd, other control.Member, allow func(changing bool) error) (err error) {
-	removed, err := types.IDFromString(other.ID)
-	if err != nil {
+func removeFromLog(log *zap.Logger, dir directory, r removal) (err error) {
+	self, selfErr := types.IDFromString(r.ID)
+	removed, err := types.IDFromString(r.Other.ID)
+	if err := errors.Join(selfErr, err); err != nil {
 		return err
 	}
 	path := datadir.ToWALDir(dir.data())
+	if !wal.Repair(log, path) { // the previous process may have been writing
+		return errors.New("etcd's log is damaged")
+	}
 	snapshots, err := wal.ValidSnapshotEntries(log, path)
 	if err != nil || len(snapshots) == 0 {
 		return errors.Join(errors.New("cannot find a snapshot in etcd's log"), err)
@@ -53,15 +51,15 @@ func removeFromLog(log *zap.Logger, dir directory, s stoppedEtcd, other control.
 	if err != nil {
 		return fmt.Errorf("cannot read etcd's log: %w", err)
 	}
-	changing := slices.ContainsFunc(entries, func(e *raftpb.Entry) bool { return e.GetIndex() > s.AppliedIndex() && changesVoters(e, removed) })
-	if err := allow(changing); err != nil {
-		return err
+	changing := slices.ContainsFunc(entries, func(e *raftpb.Entry) bool { return e.GetIndex() > r.Applied && changesVoters(e, removed) })
+	if changing || start.GetIndex() > r.Applied {
+		return errVotersChanged
 	}
 	// No node has led the next term, because that takes this node's vote.
 	term, index := state.GetTerm()+1, start.GetIndex()+uint64(len(entries))+1
-	removal := &raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode.Enum(), NodeId: new(uint64(removed))}
-	entry := &raftpb.Entry{Type: raftpb.EntryConfChange.Enum(), Term: &term, Index: &index, Data: pbutil.MustMarshalMessage(removal)}
-	if err := w.Save(&raftpb.HardState{Term: &term, Vote: new(uint64(s.MemberID())), Commit: &index}, []*raftpb.Entry{entry}); err != nil {
+	change := &raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode.Enum(), NodeId: new(uint64(removed))}
+	entry := &raftpb.Entry{Type: raftpb.EntryConfChange.Enum(), Term: &term, Index: &index, Data: pbutil.MustMarshalMessage(change)}
+	if err := w.Save(&raftpb.HardState{Term: &term, Vote: new(uint64(self)), Commit: &index}, []*raftpb.Entry{entry}); err != nil {
 		return fmt.Errorf("cannot write to etcd's log: %w", err)
 	}
 	return nil

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"testing"
 
-	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/pkg/v3/pbutil"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
@@ -16,15 +15,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
-	"github.com/gausskit/gausskit/internal/pair"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
-
-// follower is node 1, which has applied the first entry of its log.
-type follower struct{}
-
-func (follower) MemberID() types.ID   { return 1 }
-func (follower) AppliedIndex() uint64 { return 1 }
 
 func TestRemovalCommitsEntriesBeyondTheCommitIndex(t *testing.T) {
 	change := func(kind raftpb.ConfChangeType, node uint64) *raftpb.Entry {
@@ -36,8 +28,8 @@ func TestRemovalCommitsEntriesBeyondTheCommitIndex(t *testing.T) {
 	}{
 		"a record":                       {&raftpb.Entry{Data: []byte("degraded")}, nil},
 		"the removal of the other voter": {change(raftpb.ConfChangeRemoveNode, 2), nil},
-		"the removal of this voter":      {change(raftpb.ConfChangeRemoveNode, 1), pair.ErrVotersChanged},
-		"a third voter":                  {change(raftpb.ConfChangeAddNode, 3), pair.ErrVotersChanged},
+		"the removal of this voter":      {change(raftpb.ConfChangeRemoveNode, 1), errVotersChanged},
+		"a third voter":                  {change(raftpb.ConfChangeAddNode, 3), errVotersChanged},
 	} {
 		dir := directory(t.TempDir())
 		path := datadir.ToWALDir(dir.data())
@@ -50,8 +42,7 @@ func TestRemovalCommitsEntriesBeyondTheCommitIndex(t *testing.T) {
 		testkit.Must(t, w.Save(&raftpb.HardState{Term: new(uint64(5)), Commit: new(uint64(1))}, entries))
 		testkit.Must(t, w.Close())
 
-		allow := func(changing bool) error { return pair.Voter{Seal: 1}.MayContinue(1, changing) }
-		if err := removeFromLog(zap.NewNop(), dir, follower{}, control.Member{ID: "2"}, allow); !errors.Is(err, c.want) {
+		if err := removeFromLog(zap.NewNop(), dir, removal{ID: "1", Other: control.Member{ID: "2"}, Applied: 1}); !errors.Is(err, c.want) {
 			t.Errorf("%s: removeFromLog returned %v, want %v", name, err, c.want)
 		}
 		w, err = wal.OpenForRead(zap.NewNop(), path, &walpb.Snapshot{Index: new(uint64(0)), Term: new(uint64(0))})

@@ -49,7 +49,7 @@ const (
 type launch struct {
 	Config      control.Config
 	Fingerprint string
-	Resumes     bool `json:",omitempty"` // see node.resumes
+	Resumes     *removal `json:",omitempty"`
 }
 
 // Command starts this program again as a store node. [Helper] returns it.
@@ -125,15 +125,15 @@ func runProcess(text string) error {
 	if errors.Is(context.Cause(ctx), errDeleted) {
 		return errDeleted
 	}
-	if n.alone.Load() {
-		return l.resume()
+	if r := n.removes.Load(); r != nil {
+		return l.resume(r)
 	}
 	return err
 }
 
 // resume replaces this process with a new one. Writes are blocked, and the supervisor would notice an exit only at its next check.
-func (l launch) resume() error {
-	l.Resumes = true
+func (l launch) resume(r *removal) error {
+	l.Resumes = r
 	text, err := json.Marshal(l)
 	if err != nil {
 		return err

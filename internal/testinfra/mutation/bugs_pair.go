@@ -24,8 +24,8 @@ func pairBugs() []Mutation {
 		{
 			Name: "confirmation used after the fenced host has returned", Theme: theme, Breaks: []string{"T1"},
 			Edits: []Edit{{"internal/pair/voter.go",
-				"case seal == 0 || seal != v.Seal:",
-				"case seal == 0:"}},
+				"if seal == 0 || seal != v.Seal {",
+				"if seal == 0 {"}},
 		},
 		{
 			Name: "both hosts fence in the same turn", Theme: theme, Breaks: []string{"T2"},
