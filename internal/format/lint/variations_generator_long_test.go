@@ -27,9 +27,14 @@ func (g generator) pick(choices ...string) string { return choices[g.IntN(len(ch
 func (g generator) oneIn(n int) bool { return g.IntN(n) == 0 }
 
 // distinct returns n different results of next.
-func distinct(n int, next func() string) (all []string) {
+func distinct(n int, next func() string) []string {
+	return distinctWith(n, next, func(string) bool { return true })
+}
+
+// distinctWith returns n different results of next that have a property.
+func distinctWith(n int, next func() string, has func(string) bool) (all []string) {
 	for len(all) < n {
-		if text := next(); !slices.Contains(all, text) {
+		if text := next(); !slices.Contains(all, text) && has(text) {
 			all = append(all, text)
 		}
 	}
@@ -134,8 +139,6 @@ func (g generator) rule() string {
 	return g.rarelySlip(4, strings.Join(words, g.pick(" ", " ", "\t", "   ")))
 }
 
-const ownChannel = "localhost=10.0.0.1 localport=5433 localheartbeatport=5437 remotehost=10.0.0.2 remoteport=5433 remoteheartbeatport=5437"
-
 func (g generator) channel() string {
 	pairs := strings.Fields(ownChannel)
 	i := g.IntN(len(pairs))
@@ -159,9 +162,35 @@ func (g generator) channel() string {
 	return strings.Join(pairs, " ")
 }
 
-func (g generator) nodeList() string {
+// peerRule returns a well-formed rule that is meant to admit the member at 10.0.0.2.
+func (g generator) peerRule() string {
+	return strings.Join([]string{
+		g.pick("host", "host", "host", "host", "hostssl", "hostnossl"), g.pick("all", "all", "replication", "app"), g.pick("all", "omm", "app"),
+		g.pick("10.0.0.2/32", "10.0.0.2/32", "10.0.0.0/24", "0.0.0.0/0", "0/0", "10.0.0.0 255.0.0.0", "10.0.0.1/32", "10.0.1.0/24", "::/0", "all", "samenet"),
+		g.pick("trust", "trust", "sha256", "sha256", "md5", "reject"),
+	}, " ")
+}
+
+// memberSettings returns the changes of one member's postgresql.conf that can affect replication.
+func memberSettings() []string {
+	return []string{
+		"#replconninfo1", "#listen_addresses", "listen_addresses = '*'", "listen_addresses = ''", "port = 5431", "port = 5433", "port = 5436", "port = 5437",
+		"#wal_level", "wal_level = logical", "hot_standby = off", "max_wal_senders = 0", "max_wal_senders = 1", "max_connections = 20", "max_connections = 40",
+		"max_replication_slots = 0", "max_prepared_transactions = 10", "max_locks_per_transaction = 64", "#application_name", "application_name = 'm2'",
+		"enable_stream_replication = off", "remote_read_mode = off", "wal_log_hints = off", "stream_cluster_run_mode = cluster_standby",
+	}
+}
+
+func (g generator) nodeList() string { return g.listOf(1 + g.IntN(5)) }
+
+// group returns the text for groupFiles.
+func (g generator) group() string {
+	n := 3 + g.IntN(3)
+	return fmt.Sprint(n, " ", g.listOf(n))
+}
+
+func (g generator) listOf(n int) string {
 	var entries []string
-	n := 1 + g.IntN(5)
 	odd := g.IntN(n)
 	for i := range n {
 		role := cmp.Or(map[int]string{0: "LEADER", 3: "LOGGER", 4: "PASSIVE"}[i], "FOLLOWER")

@@ -20,7 +20,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/clib/libdcf"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -41,7 +40,6 @@ func each(works func(t *testing.T, text string) bool) func(*testing.T, []string)
 }
 
 func (s *realServer) oracles(t *testing.T) map[string]oracle {
-	channelLine := func(text string) string { return "replconninfo1 = '" + text + "'" }
 	return map[string]oracle{
 		"settings": {func(g generator) []string {
 			params := s.parameters(t)
@@ -52,6 +50,14 @@ func (s *realServer) oracles(t *testing.T) map[string]oracle {
 		"channels":     {func(g generator) []string { return distinct(250, func() string { return channelLine(g.channel()) }) }, each(s.accepts)},
 		"dcf_config":   {func(g generator) []string { return distinct(300, g.nodeList) }, each(startsDCF)},
 		"dss_inst":     {func(g generator) []string { return distinct(300, g.instLine) }, each(s.startsDSS)},
+		// The other kinds cover the inputs with which a program does not start.
+		"pairs": {func(g generator) []string {
+			channels := distinctWith(45, func() string { return channelLine(g.channel()) }, func(line string) bool { return s.accepts(t, line) })
+			return slices.Concat(channels, distinct(30, g.peerRule), memberSettings())
+		}, s.replicates},
+		"groups": {func(g generator) []string {
+			return distinctWith(50, g.group, func(text string) bool { _, list := splitGroup(text); return startsDCF(t, list) })
+		}, each(groupReplicates)},
 	}
 }
 
@@ -159,43 +165,6 @@ func (s *realServer) acceptsRules(t *testing.T, rules []string) []bool {
 		t.Fatalf("the server does not start with the rules that it did not report:\n%s", log)
 	}
 	return verdicts
-}
-
-const listVariable = "GAUSSKIT_TEST_DCF_CONFIG"
-
-// startsDCF starts node 1 in another process, because the library can crash.
-func startsDCF(t *testing.T, list string) bool {
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestStartDCFNode$", "-test.timeout=1m")
-	cmd.Env = append(os.Environ(), listVariable+"="+list, "LD_LIBRARY_PATH="+os.Getenv("GAUSSHOME")+"/lib")
-	cmd.Dir = t.TempDir()
-	defer os.RemoveAll(cmd.Dir)
-	out, _ := cmd.CombinedOutput() // the output has the verdict
-	if !strings.Contains(string(out), "starting\n") {
-		t.Fatalf("cannot load libdcf:\n%s", out)
-	}
-	return strings.Contains(string(out), "started\n")
-}
-
-// TestStartDCFNode is the process of startsDCF.
-func TestStartDCFNode(t *testing.T) {
-	list, isChild := os.LookupEnv(listVariable)
-	if !isChild {
-		return
-	}
-	lib, err := libdcf.Open(os.Getenv("GAUSSHOME")+"/lib/libdcf.so", false)
-	testkit.Must(t, err)
-	dir, err := os.Getwd()
-	testkit.Must(t, err)
-	for _, pair := range []string{"DATA_PATH\x00" + dir, "DATA_FILE_SIZE\x0010"} {
-		if r := lib.Do(libdcf.Call{Op: libdcf.OpSetParam, Buf: []byte(pair + "\x00")}); r.Ret != 0 {
-			t.Fatalf("the library rejects %q: %s", pair, r.Text)
-		}
-	}
-	fmt.Println("starting")
-	if r := lib.Do(libdcf.Call{Op: libdcf.OpStart, Node: 1, Buf: []byte(list + "\x00")}); r.Ret == 0 {
-		fmt.Println("started")
-	}
-	_ = syscall.Kill(os.Getpid(), syscall.SIGKILL) // faster than stopping the library's threads
 }
 
 // startsDSS starts dssserver with further lines in dss_inst.ini.

@@ -4,6 +4,7 @@
 package lint_test
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strconv"
@@ -36,6 +37,8 @@ func corpora() []corpus {
 		{"channels", settingsFile, "does not start"},
 		{"dcf_config", groupFile, "does not start"},
 		{"dss_inst", func(text string) files { return homeFiles("/srv/dss", text) }, "does not start"},
+		{"pairs", pairFiles, ""},
+		{"groups", groupFiles, ""},
 	}
 }
 
@@ -43,6 +46,51 @@ func settingsFile(text string) files { return files{"db/postgresql.conf": text +
 
 func groupFile(list string) files {
 	return settingsFile("enable_dcf = on\ndcf_node_id = 1\ndcf_data_path = '/dcf/data'\ndcf_config = '" + strings.ReplaceAll(list, "'", "''") + "'")
+}
+
+// groupFiles returns the files of a DCF group. The text is the number of members, a space and their dcf_config.
+func groupFiles(text string) files {
+	members, list := splitGroup(text)
+	all := files{}
+	for id := 1; id <= members; id++ {
+		settings := strings.Replace(groupFile(list)["db/postgresql.conf"], "dcf_node_id = 1", fmt.Sprint("dcf_node_id = ", id), 1)
+		all[fmt.Sprintf("m%d/postgresql.conf", id)] = settings
+	}
+	return all
+}
+
+func splitGroup(text string) (members int, list string) { return int(text[0] - '0'), text[2:] }
+
+const (
+	ownChannel  = "localhost=10.0.0.1 localport=5433 localheartbeatport=5437 remotehost=10.0.0.2 remoteport=5433 remoteheartbeatport=5437"
+	peerChannel = "localhost=10.0.0.2 localport=5433 localheartbeatport=5437 remotehost=10.0.0.1 remoteport=5433 remoteheartbeatport=5437"
+)
+
+func channelLine(channel string) string { return "replconninfo1 = '" + channel + "'" }
+
+// pairFiles returns the files of two members that replicate, with one line of m1 replaced. A line without
+// " = " replaces the rule for m2, and #name removes a setting.
+func pairFiles(line string) files {
+	all := files{}
+	for i, channel := range []string{ownChannel, peerChannel} {
+		name, rule := fmt.Sprint("m", i+1), fmt.Sprintf("host all omm 10.0.0.%d/32 trust", 2-i)
+		settings := []string{
+			"port = 5432", fmt.Sprintf("listen_addresses = '10.0.0.%d'", i+1), "application_name = '" + name + "'", "wal_level = hot_standby", "hot_standby = on",
+			"max_wal_senders = 4", "max_connections = 30", "sync_config_strategy = none_node", channelLine(channel),
+		}
+		key, _, isSetting := strings.Cut(line, " = ")
+		switch {
+		case name != "m1":
+		case isSetting || strings.HasPrefix(line, "#"):
+			settings = append(slices.DeleteFunc(settings, func(s string) bool { return strings.HasPrefix(s, strings.TrimPrefix(key, "#")+" ") }), line)
+		default:
+			rule = line
+		}
+		all[name+"/PG_VERSION"] = "9.2\n"
+		all[name+"/pg_hba.conf"] = "local all omm trust\n" + rule + "\n"
+		all[name+"/postgresql.conf"] = strings.Join(settings, "\n") + "\n"
+	}
+	return all
 }
 
 func homeFiles(dir, lines string) files {
