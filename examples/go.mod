@@ -3,6 +3,7 @@ module github.com/gausskit/gausskit/examples
 go 1.26.0
 
 replace (
+	example.com/controlplane => ../test/controlplane
 	github.com/gausskit/gausskit => ../
 	github.com/gausskit/gausskit/test => ../test
 )

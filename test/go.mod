@@ -2,9 +2,13 @@ module github.com/gausskit/gausskit/test
 
 go 1.26.0
 
-replace github.com/gausskit/gausskit => ..
+replace (
+	example.com/controlplane => ./controlplane
+	github.com/gausskit/gausskit => ..
+)
 
 require (
+	example.com/controlplane v0.0.0-00010101000000-000000000000
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/chromedp/cdproto v0.161.4
 	github.com/chromedp/chromedp v0.24.8

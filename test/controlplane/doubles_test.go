@@ -7,20 +7,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"go/build"
-	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"testing/synctest"
 
+	"example.com/controlplane"
 	"github.com/gausskit/gausskit/dss/dsstest"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/sdr/omsite"
 	"github.com/gausskit/gausskit/sdr/omsite/omsitetest"
-	"github.com/gausskit/gausskit/test/controlplane"
 )
 
 func TestStreamingFailover(t *testing.T) {
@@ -142,18 +139,4 @@ func numbers(rows []string) (all []int64, err error) {
 		all = append(all, n)
 	}
 	return all, nil
-}
-
-// TestOnlyPublicPackagesAreImported applies the rule that the go command enforces for a vendor's module.
-func TestOnlyPublicPackagesAreImported(t *testing.T) {
-	pkg, err := build.ImportDir(".", 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, path := range slices.Concat(pkg.Imports, pkg.XTestImports) {
-		isTestBed := strings.Contains(path, "gausskit/test/") && !strings.HasSuffix(path, "/controlplane")
-		if isTestBed || strings.Contains(path, "/internal/") {
-			t.Errorf("the package imports %s, which is not public", path)
-		}
-	}
 }

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"example.com/controlplane"
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/dss/dssapi"
 	"github.com/gausskit/gausskit/internal/testinfra/dssstub"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
-	"github.com/gausskit/gausskit/test/controlplane"
 )
 
 func TestMain(m *testing.M) {

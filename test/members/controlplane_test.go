@@ -11,9 +11,9 @@ import (
 	"os"
 	"testing"
 
+	"example.com/controlplane"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
-	"github.com/gausskit/gausskit/test/controlplane"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 

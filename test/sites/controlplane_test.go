@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/controlplane"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/regions"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
@@ -23,7 +24,6 @@ import (
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr/gssdr"
 	"github.com/gausskit/gausskit/sdr/omsite"
-	"github.com/gausskit/gausskit/test/controlplane"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 

@@ -42,7 +42,7 @@ func TestLibraryCompilesOnOtherPlatforms(t *testing.T) {
 }
 
 func TestControlPlaneCompilesForWindows(t *testing.T) {
-	found, err := layout.TypeErrors(t.Context(), root+"/test", "windows", []string{"controlplane"})
+	found, err := layout.TypeErrors(t.Context(), root+"/test/controlplane", "windows", []string{"."})
 	if err != nil || len(found) > 0 {
 		t.Errorf("type errors of test/controlplane = %v, %v; want none", found, err)
 	}
