@@ -22,29 +22,21 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// Two of three members stop, and the third continues in minority mode.
+// The servers elect a leader, and commit while a majority of them runs. The example of [ha.Admin.SetRunMode]
+// continues without a majority.
 func ExampleNewGroup() {
 	ctx := context.Background()
 	store, servers := memory.New(), hatest.NewGroup("m1", "m2", "m3")
-	var nodes []*ha.Node
 	for _, name := range []ha.MemberID{"m1", "m2", "m3"} {
 		node, err := ha.Start(ctx, servers.Server(name).Config("orders", store))
 		if err != nil {
 			log.Fatal(err)
 		}
 		defer node.Close(ctx)
-		nodes = append(nodes, node)
 	}
-	admin := ha.NewAdmin(store, "orders", "example")
-	awaitStatus(admin, func(s ha.ClusterStatus) bool { return s.Writable && len(s.Members) == 3 && s.Group.Minority == nil })
-
-	fmt.Println(nodes[0].Close(ctx), nodes[1].Close(ctx))
-	awaitStatus(admin, func(s ha.ClusterStatus) bool { return !s.Group.Majority && s.Members[2].Status.Running })
-	answer, err := admin.SetRunMode(ctx, ha.RunModeSpec{Mode: ha.RunMinority, Stopped: []ha.MemberID{"m1", "m2"}})
-	fmt.Println(answer.Primary, err, servers.Server("m3").Write(ctx, "row"))
-	// Output:
-	// <nil> <nil>
-	// m3 <nil> <nil>
+	s := awaitStatus(ha.NewAdmin(store, "orders", "example"), func(s ha.ClusterStatus) bool { return s.Writable && s.Group.Minority == nil })
+	fmt.Println(s.Group.Mode, servers.Server(s.Primary).Write(ctx, "row"))
+	// Output: normal <nil>
 }
 
 // Two servers share one database, and swap their roles.
