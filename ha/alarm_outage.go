@@ -75,7 +75,7 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 	case m.Status.State == StatePromoting, m.Status.State == StatePrimary && m.Status.Role == RoleStandby,
 		!s.Reign.Promoted && m.Status.State != StatePrimary:
 		text, since = fmt.Sprintf("%s: %s is being promoted", blockedText, m.Name), s.noPrimarySince()
-		planned = s.Reign.handsOver()
+		planned = s.Reign.handsOver() || s.createsFirstStandbys()
 	case m.Status.State == StateDemoting:
 		text, planned = steppingDownText(m.Name), m.Status.problemCode() != cause.ActionFailed // earlier releases report a failed stop only this way
 	case s.Pause != nil && s.Pause.Upgrade:
@@ -92,6 +92,11 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 		a.ProblemCode = problem
 		a.Severity = a.Code.severityWhen(planned && s.withinGrace())
 	}
+}
+
+// createsFirstStandbys reports whether the first primary has been promoted, and a member has yet to copy its data.
+func (s *ClusterStatus) createsFirstStandbys() bool {
+	return s.Term == 1 && s.Reign.Promoted && slices.ContainsFunc(s.Members, func(m MemberReport) bool { return m.Alive && m.Status.getsData() })
 }
 
 // steppingDownText returns the text of the alarm about a primary that is stopping its server.

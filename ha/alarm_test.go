@@ -131,6 +131,7 @@ func TestAlarmEndsWithItsCause(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var current atomic.Pointer[func(*ha.Observation)]
 		l.healthy(2, withSettings(ha.Settings{}, ha.Durability{K: 1}), func(c *ha.Config) { c.Engine = alteredEngine{l.engines[c.Name], &current} })
+		l.noAlarms() // the primary has observed its first standby
 		missing := func(o *ha.Observation) { o.Receivers, o.WaitingCommit = nil, "4711" }
 		late := func(o *ha.Observation) {
 			o.WaitingCommit = "4711"

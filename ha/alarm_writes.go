@@ -23,6 +23,8 @@ const (
 	blockedAfter = 3 * time.Second
 	// plannedGrace is how long a planned interruption of writes may last before its alarm is critical.
 	plannedGrace = 15 * time.Second
+	// firstCopyTimeout is how long the first standbys of a new database may take to copy it.
+	firstCopyTimeout = 10 * time.Minute
 	// maxObserveInterval is the longest interval between two observations of a primary,
 	// so that a long heartbeat does not delay the alarm.
 	maxObserveInterval = 5 * time.Second
@@ -47,6 +49,8 @@ type CommitMemory struct {
 	// Replicated is true once this manager has seen replication work: its server was either streaming
 	// as a standby, or had enough standbys as the primary.
 	Replicated bool `json:"replicated,omitempty"`
+	// FirstCopyAt is when the first standbys of a new database were last seen copying it.
+	FirstCopyAt Instant `json:"firstCopyAt,omitempty"`
 }
 
 // blockedSince returns the earliest start time among the active conditions, or 0 if none is active.
@@ -100,9 +104,37 @@ func (cm *commitMonitor) check() {
 		}
 	}
 	for _, w := range [...]Warning{blocked, noPrimary} {
-		w.Transient = w.Transient && !cm.reached(cm.blockedSince().Add(plannedGrace))
+		w.Transient = w.Transient && !cm.reached(max(cm.blockedSince(), cm.FirstCopyAt).Add(plannedGrace))
 		cm.warnings.warnSince(w, cm.blockedSince())
 	}
+}
+
+// trackFirstCopies notes whether a new database, which has never confirmed a commit, is waiting for
+// standbys that are still being created. They then have plannedGrace to connect.
+func (cm *commitMonitor) trackFirstCopies() {
+	c := cm.c
+	isNew := c.Reign.Term == 1 && !c.Identity.Used && !cm.Replicated
+	overdue := time.Duration(cm.in.View.Wall-c.Reign.Wall) >= firstCopyTimeout
+	usable, copying := 0, false
+	for i := range c.Members {
+		m := &c.Members[i]
+		if m.Name != cm.in.Self.Name && m.couldConfirm() {
+			usable++
+			copying = copying || m.Status.getsData() || oneOf(m.Status.State, StateStarting, StateRebuilding)
+		}
+	}
+	switch {
+	case !isNew || overdue || usable < cm.in.View.Obs.Sync.K:
+		cm.FirstCopyAt = 0
+	case copying:
+		cm.FirstCopyAt = cm.now
+	}
+}
+
+// couldConfirm reports whether nothing is known to prevent a member from becoming a synchronous standby.
+func (m *Member) couldConfirm() bool {
+	excluded := m.Status.Tags.NeverSync || m.Status.Tags.Cascade
+	return m.Alive() && !excluded && m.Status.Problem == ""
 }
 
 // handsOver reports whether the term has ended as planned, or has begun that way and is not over.
@@ -122,7 +154,8 @@ func (cm *commitMonitor) blockedWarning() Warning {
 	}
 	if cm.awaitsStandbys() {
 		tookOver := cm.c.Reign.handsOver() && cm.now.Sub(cm.since) < plannedGrace
-		w.ProblemCode, w.Transient = cause.AwaitsStandbys, w.Transient || tookOver || cm.set.Durability.Degrade != 0
+		expected := tookOver || cm.FirstCopyAt != 0
+		w.ProblemCode, w.Transient = cause.AwaitsStandbys, w.Transient || expected || cm.set.Durability.Degrade != 0
 	}
 	return w
 }
@@ -180,6 +213,7 @@ func (cm *commitMonitor) checkCommits() Warning {
 	// A manager that has just started, for example after a power failure, cannot know how long the
 	// standbys have been missing. It therefore gives them no grace period to reconnect.
 	cm.Replicated = cm.Replicated || (serving && streamingStandbys(o) >= o.Sync.K)
+	cm.trackFirstCopies()
 	immediate := serving && (confirmed || !cm.Replicated)
 	if !lasted && !immediate {
 		return Warning{Code: AlarmWritesBlocked}

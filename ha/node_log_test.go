@@ -67,6 +67,9 @@ func TestLogDescribesIncidents(t *testing.T) {
 					}}}
 				})
 				l.pass(10 * time.Second)
+				for _, log := range logs {
+					log.TakeAll() // the first start is not part of the incident
+				}
 				c.incident(l, old)
 				l.pass(time.Minute)
 				terms := l.history()
@@ -82,7 +85,7 @@ func TestLogDescribesIncidents(t *testing.T) {
 					if pattern := names.Replace(strings.Join(want[name], "(?s:.*)")); !regexp.MustCompile(pattern).MatchString(text) {
 						t.Errorf("the log of %s does not match %s", name, pattern)
 					}
-					if c.calm && strings.Contains(text, " warn ") {
+					if c.calm && (strings.Contains(text, " warn ") || strings.Contains(text, " error ")) {
 						t.Errorf("%s logged a warning although nothing failed", name)
 					}
 				}
