@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	// ErrUnguarded means that the node was asked to leave a primary running in lease mode, but no
+	// ErrUnguarded means that the manager was asked to leave a primary running in lease mode, but no
 	// watchdog would stop its server when the lease expires.
 	ErrUnguarded = errors.New("ha: nothing would stop the primary when its lease expires: use a watchdog (package ha/guard) or quorum mode, or close the node")
 	// ErrLeave tells [Run] to leave the server running. Use it as the cause when you cancel the
@@ -36,18 +36,18 @@ const (
 	leaveDone
 )
 
-// Leave shuts the node down and leaves its server running, even a primary, so sessions and writes
-// continue. Use it to upgrade the program or restart it with a new configuration. The next node on
+// Leave shuts the manager down and leaves its server running, even a primary, so sessions and writes
+// continue. Use it to upgrade the program or restart it with a new configuration. The next manager on
 // the same data directory adopts the server.
 //
 // The server is unmanaged in the meantime. In quorum mode a primary continues as long as it runs,
-// and the standbys elect another if it fails. In lease mode the next node must start before the
+// and the standbys elect another if it fails. In lease mode the next manager must start before the
 // lease expires, at most [Settings].TTL after this one has left. Otherwise the watchdog stops the
 // server, and another member is elected. Without a watchdog nothing would stop it, so Leave returns
 // [ErrUnguarded], unless the cluster has no other member.
 //
 // Leave waits until no operation on the server is in progress, except on a standby on shared storage. After any error other than
-// [ErrClosed], the node continues as before; Close always shuts it down.
+// [ErrClosed], the manager continues as before; Close always shuts it down.
 func (n *Node) Leave(ctx context.Context) error { return n.askToLeave(ctx, false) }
 
 // HandBack is like [Node.Leave] for a server that another HA tool will control. It disarms the
@@ -127,14 +127,14 @@ func (n *Node) leave() error {
 // stopped or released: to the cluster it looks like a killed manager, except that no operation is
 // half done. Safeguards such as the watchdog must be in place before the node exits.
 
-// Leaving reports whether a node that was asked to leave its server running may exit now.
+// Leaving reports whether a manager that was asked to leave its server running may exit now.
 type Leaving uint8
 
 // The values of Leaving.
 const (
 	// LeaveNot means that leaving was not requested, or an operation must finish first.
 	LeaveNot Leaving = iota
-	// LeaveNow means that the node may exit.
+	// LeaveNow means that the manager may exit.
 	LeaveNow
 	// LeaveUnguarded means that the server is primary under a lease, and nothing would stop it when
 	// the lease expires.

@@ -168,7 +168,7 @@ const (
 	ReasonNeverPromote                   // it is tagged never to be promoted
 	ReasonLag                            // its replication lag exceeds the limit
 	ReasonBehindSeen                     // it lacks acknowledged WAL that another member has
-	ReasonReserved                       // the grant is reserved for another member
+	ReasonReserved                       // the leader lock is reserved for another member
 	ReasonIsPrimary                      // the member already holds the leader lock
 	ReasonNotStreaming                   // the member is not receiving the primary's WAL
 	ReasonFailedBefore                   // the member's last promotion failed, so other members are preferred

@@ -50,9 +50,9 @@ type TermPhases struct {
 	// or a fifth of SuspectAfter in quorum mode. If that server was stopped, as in a switchover, the
 	// phase includes the whole shutdown.
 	Detected time.Duration `json:"detected"`
-	// Decided is the time from the end of the Detected phase until this manager held the grant.
+	// Decided is the time from the end of the Detected phase until this manager held the leader lock.
 	Decided time.Duration `json:"decided"`
-	// Promoted is the time from taking the grant until the manager saw its server accept writes.
+	// Promoted is the time from taking the leader lock until the manager saw its server accept writes.
 	Promoted time.Duration `json:"promoted"`
 }
 

@@ -17,7 +17,7 @@ type Recovery struct {
 	By   MemberID `json:"by"`
 	Wall int64    `json:"wall"` // time of the recovery, in Unix nanoseconds by the recovering member's clock
 	// Term and Instance identify the [Reign] that the recovery wrote to the store. The recovery lasts
-	// until that reign is replaced. Term is 0 if the copy was saved before the first term, or if a
+	// until that record is replaced. Term is 0 if the copy was saved before the first term, or if a
 	// standby without saved records found the store empty.
 	Term     Term   `json:"term"`
 	Instance string `json:"instance,omitempty"`

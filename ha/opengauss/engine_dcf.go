@@ -95,7 +95,7 @@ func (mo *monitor) leader(info dcf.StreamInfo) ha.MemberID {
 // SetRunMode sets how this member elects a leader. In minority mode, the given number of votes is
 // enough. In normal mode, a majority is required and votes must be 0. It returns when the library
 // has accepted the mode. The database has no safeguard: if two members are put in minority mode,
-// both become primary. The caller must hold the cluster's grant and know that all other members are
+// both become primary. The caller must hold the cluster's leader lock and know that all other members are
 // fenced. See [Tool.SetRunMode].
 func (e *Engine) SetRunMode(ctx context.Context, mode ha.RunMode, votes int) error {
 	if !e.cfg.DCF {

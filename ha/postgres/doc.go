@@ -195,7 +195,7 @@
 // [Engine.WriteProbe] returns a probe for ha.Config.Probes that writes as a client would:
 //
 //	write := e.WriteProbe(postgres.WriteProbeConfig{})
-//	write.Uses = ha.ProbeTriggers // a primary that cannot write releases the grant
+//	write.Uses = ha.ProbeTriggers // a primary that cannot write releases the leader lock
 //
 // [Engine.AskPeer] queries another member's server; nodes use it if AskPrimary is on in the
 // cluster's settings. WriteProbe and AskPeer each use one connection. [Engine.AskRefusal] checks
