@@ -10,6 +10,8 @@ import (
 	"os"
 	"os/exec"
 	"strconv"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -28,6 +30,7 @@ func startNode(t *testing.T, id int, list string) (p *process, stop func()) {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestStartDCFNode$", "-test.timeout=2m")
 	cmd.Env = append(os.Environ(), listVariable+"="+list, fmt.Sprint(nodeVariable, "=", id), "LD_LIBRARY_PATH="+os.Getenv("GAUSSHOME")+"/lib")
 	cmd.Dir = t.TempDir()
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	p = start(t, cmd)
 	if !p.logs("library loaded", time.Minute) {
 		t.Fatalf("cannot load libdcf: %q", p.read)
@@ -44,21 +47,37 @@ func startsDCF(t *testing.T, list string) bool {
 	return p.logs("node started", time.Minute)
 }
 
-// electionPatience is enough for several elections.
-const electionPatience = 15 * time.Second
+// groupsReplicate reports for each new group whether all its members receive the entries of a leader.
+func groupsReplicate(t *testing.T, texts []string) []bool {
+	// A node accepts connections only from the addresses of the others. Within one host, all come from 10.0.0.1.
+	for _, command := range []string{
+		"address add 10.0.0.2/32 dev lo",
+		"route replace local 10.0.0.1 dev lo table local src 10.0.0.2",
+		"route replace local 10.0.0.2 dev lo table local src 10.0.0.1",
+	} {
+		testkit.Must(t, exec.Command("ip", strings.Fields(command)...).Run())
+	}
+	_, correct, _ := strings.Cut(group()["m1/postgresql.conf"], "dcf_config = ")
+	if !groupReplicates(t, "3 "+strings.Trim(correct, "'\n")) {
+		t.Fatal("a group with a correct list does not replicate")
+	}
+	return each(groupReplicates)(t, texts)
+}
 
-// groupReplicates reports whether all members of a new group receive the entries of a leader.
+// electionPatience exceeds the 20 election timeouts for which a new follower waits for the designated leader.
+const electionPatience = 30 * time.Second
+
 func groupReplicates(t *testing.T, text string) bool {
 	members, list := splitGroup(text)
-	var nodes []*process
-	for id := 1; id <= members; id++ {
+	nodes := make([]*process, members)
+	for id := members; id > 0; id-- { // the leader starts last, so that its first election succeeds
 		p, stop := startNode(t, id, list)
 		defer stop()
 		if !p.logs("node started", time.Minute) {
 			t.Logf("%s: node %d does not start", text, id)
 			return false
 		}
-		nodes = append(nodes, p)
+		nodes[id-1] = p
 	}
 	for i, p := range nodes {
 		if !p.logs("entry received", electionPatience) {
@@ -81,7 +100,7 @@ func TestStartDCFNode(t *testing.T) {
 	testkit.Must(t, err)
 	dir, err := os.Getwd()
 	testkit.Must(t, err)
-	for _, pair := range []string{"DATA_PATH\x00" + dir, "DATA_FILE_SIZE\x0010"} {
+	for _, pair := range []string{"DATA_PATH\x00" + dir, "DATA_FILE_SIZE\x0010", "ELECTION_TIMEOUT\x001"} {
 		if r := lib.Do(libdcf.Call{Op: libdcf.OpSetParam, Buf: []byte(pair + "\x00")}); r.Ret != 0 {
 			t.Fatalf("the library rejects %q: %s", pair, r.Text)
 		}

@@ -57,7 +57,7 @@ func (s *realServer) oracles(t *testing.T) map[string]oracle {
 		}, s.replicates},
 		"groups": {func(g generator) []string {
 			return distinctWith(50, g.group, func(text string) bool { _, list := splitGroup(text); return startsDCF(t, list) })
-		}, each(groupReplicates)},
+		}, groupsReplicate},
 	}
 }
 
