@@ -51,6 +51,8 @@ func checkValue(name, value string, r release.Release) error {
 		return fmt.Errorf("the parameter is read-only in release %s, so no value is allowed", r)
 	case name == "archive_command" && since(release.V602).Has(r) && !hasPlaceholders:
 		return errors.New("since 6.0.2, the command must have both %p and %f, even if archive_mode is off")
+	case name == "listen_addresses" && since(release.V602).Has(r) && value == "":
+		return errors.New("the list must not be empty; use localhost to accept only local connections")
 	case name == standbyNames:
 		_, err := guc.StandbyGroups(value)
 		return err

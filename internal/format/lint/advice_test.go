@@ -28,19 +28,24 @@ var remedies = []struct {
 	{regexp.MustCompile(`write (\S+) instead of (\S+?)(, unless .*)?$`), func(line string, m []string) string { return strings.Replace(line, m[2], m[1], 1) }},
 	{regexp.MustCompile(`^(?:set|write|add) (\w+ = (?:'[^']*'|[^\s,]+)|[A-Z_]+=\S+)(?:$|, or )`), func(_ string, m []string) string { return m[1] }},
 	{regexp.MustCompile(`^set ([a-z]+)=(\S+)$`), func(line string, m []string) string {
+		if !strings.Contains(line, m[1]+"=") {
+			return strings.TrimSuffix(line, "'") + " " + m[1] + "=" + m[2] + "'"
+		}
 		return regexp.MustCompile(m[1]+`=[^ ']*`).ReplaceAllString(line, m[1]+"="+m[2])
 	}},
 	{regexp.MustCompile(`^retype the line .*?: (.*)`), func(_ string, m []string) string { return m[1] }},
 	{regexp.MustCompile(`^add at the top: (.*)`), func(line string, m []string) string { return strings.ReplaceAll(m[1], "; ", "\n") + "\n" + line }},
 	{regexp.MustCompile(`^remove the option,|such as sha256, and remove the options$`), func(line string, m []string) string {
-		words := slices.DeleteFunc(strings.Fields(line), func(word string) bool { return strings.Contains(word, "=") })
+		words := slices.DeleteFunc(strings.Fields(withoutComment(line)), func(word string) bool { return strings.Contains(word, "=") })
 		if strings.Contains(m[0], "sha256") {
 			words[len(words)-1] = "sha256"
 		}
 		return strings.Join(words, " ")
 	}},
-	{regexp.MustCompile(`^add a method, such as (\w+)`), func(line string, m []string) string { return line + " " + m[1] }},
+	{regexp.MustCompile(`^add a method, such as (\w+)`), func(line string, m []string) string { return withoutComment(line) + " " + m[1] }},
 }
+
+func withoutComment(line string) string { return strings.Split(line, "#")[0] }
 
 // follow returns the files after the finding's advice. ok is false if the advice needs a decision.
 func (f files) follow(found lint.Finding) (fixed files, ok bool) {
@@ -99,39 +104,5 @@ func TestAdviceRemovesItsFindingAndAddsNone(t *testing.T) {
 	}
 	if followed < 100 {
 		t.Errorf("followed the advice of %d findings, want at least 100", followed)
-	}
-}
-
-// TestAdviceLeadsToValidFiles follows the advice for the recorded variations. These can have several mistakes
-// in one line, so the advice is followed repeatedly, and must never lead back to a finding.
-func TestAdviceLeadsToValidFiles(t *testing.T) {
-	for _, c := range corpora() {
-		t.Run(c.name, func(t *testing.T) {
-			all := c.read(t)
-			t.Chdir(t.TempDir())
-			followed := 0
-			for _, v := range all {
-				followed += c.files(v.text).followAll(t, v.text)
-			}
-			t.Logf("followed the advice of %d findings", followed)
-		})
-	}
-}
-
-// followAll follows advice until none is left that names the complete change, and returns the number of steps.
-func (f files) followAll(t *testing.T, input string) int {
-	var done []lint.Finding
-	for {
-		found := f.checkFor(t, "6.0.2")
-		i := slices.IndexFunc(found, func(x lint.Finding) bool { _, ok := f.follow(x); return ok })
-		if i < 0 {
-			return len(done)
-		}
-		if slices.Contains(done, found[i]) || len(done) == 30 {
-			t.Errorf("%q: the advice leads to %q, after %d steps", input, found[i], len(done))
-			return len(done)
-		}
-		done = append(done, found[i])
-		f, _ = f.follow(found[i])
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/format/plaintext"
+	"github.com/gausskit/gausskit/internal/message/problem"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -27,6 +28,8 @@ var (
 	wrongSeparator = regexp.MustCompile(`[,;\t]`)                                                           // read-only
 	missingSpace   = regexp.MustCompile(`(\d)(` + strings.Join(channelKeys, "|") + `)=`)                    // read-only
 	missingEquals  = regexp.MustCompile(`(^| )(` + strings.Join(channelKeys, "|") + `)(?:: *| +)(\d|true)`) // read-only
+	portSuffix     = regexp.MustCompile(`(port=\d+)[:/]\d+`)                                                // read-only
+	falseFlag      = regexp.MustCompile(`((?:iscascade|iscrossregion)=)(?i:false|no|off|0)( |$)`)           // read-only
 )
 
 // pairsOf returns the values in a channel by key.
@@ -89,6 +92,21 @@ func channelErrors(slot replconn.Slot, text string) replconn.Findings {
 	return slices.DeleteFunc(replconn.Lint(slot, text), func(f replconn.Finding) bool { return !isChannelError(f) })
 }
 
+// plainChannel rewrites the values that the server reads as they were evidently meant: a port with a
+// suffix, and other words for false.
+func plainChannel(text string) string {
+	return falseFlag.ReplaceAllString(portSuffix.ReplaceAllString(text, "$1"), "${1}false$2")
+}
+
+// readsAlike reports whether the server gets the same channel from both values.
+func readsAlike(text, other string) bool {
+	a, valid := replconn.ParseServer(text).Effective()
+	b, _ := replconn.ParseServer(other).Effective()
+	return valid && a == b
+}
+
+const readAsMeant = "the server reads the value as intended, but other tools may not"
+
 // channelEffect says what the server does with a value that has a mistake in the given key.
 func channelEffect(slot replconn.Slot, text, key string) string {
 	switch replconn.ParseServer(text).Outcome {
@@ -97,7 +115,7 @@ func channelEffect(slot replconn.Slot, text, key string) string {
 	case replconn.OutcomeRaised:
 		return "the server raises an error when it applies the value"
 	case replconn.OutcomeOverrun:
-		return "the server overruns a buffer and can crash"
+		return "the server reads beyond the end of the value, which usually works, but can crash it"
 	}
 	for _, f := range replconn.Lint(slot, text).Of(replconn.ReaderServer) {
 		if f.Code == replconn.CodeReadsOther && f.Key == key {
@@ -124,17 +142,25 @@ func (l *Linter) checkChannels(s *server) {
 		for c, found := correctChannel(text); found; c, found = correctChannel(text) {
 			f := at.saying(c.what, advice{channelEffect(slot, written, c.field), c.fix})
 			f.field = c.field
-			f.Warning = len(channelErrors(slot, text)) == 0
-			if f.Warning {
-				f.Effect = "the server ignores this pair"
+			if len(channelErrors(slot, text)) == 0 {
+				f.Warning, f.Effect = true, "the server ignores this pair"
 			} else {
 				s.settings[slot.String()] = c.text
+			}
+			if !f.Warning && readsAlike(text, c.text) && len(channelErrors(slot, c.text)) == 0 {
+				f.Warning, f.Effect = true, readAsMeant
 			}
 			l.add(f)
 			text = c.text
 		}
 		if errs := channelErrors(slot, text); len(errs) > 0 {
-			s.flawed[slot.String()] = true
+			plain := plainChannel(text)
+			at.Warning = readsAlike(text, plain) && len(channelErrors(slot, plain)) == 0
+			if at.Warning {
+				s.settings[slot.String()] = plain
+			} else {
+				s.flawed[slot.String()] = true
+			}
 			l.invalidChannel(at, text, errs)
 		} else {
 			l.doubtfulChannel(at, replconn.Lint(slot, text), across)
@@ -142,7 +168,7 @@ func (l *Linter) checkChannels(s *server) {
 	}
 }
 
-// invalidChannel reports one error for each affected key.
+// invalidChannel reports one finding for each affected key.
 func (l *Linter) invalidChannel(at Finding, text string, errs replconn.Findings) {
 	if strict := errs.Of(replconn.ReaderCareful); len(strict) > 0 {
 		errs = strict // the server's reaction is the effect of these
@@ -159,7 +185,9 @@ func (l *Linter) invalidChannel(at Finding, text string, errs replconn.Findings)
 			continue
 		}
 		what, fix := describeChannelError(f)
-		l.add(at.saying(what, advice{channelEffect(f.Slot, text, f.Key), fix}))
+		found := at.saying(what, advice{cmp.Or(problem.If(at.Warning, readAsMeant), channelEffect(f.Slot, text, f.Key)), fix})
+		found.Warning = at.Warning || f.Code == replconn.CodeOverrun
+		l.add(found)
 	}
 	if len(missing) > 0 && !seen[""] { // a malformed pair may be the missing one
 		l.add(at.saying("the value has no "+strings.Join(missing, ", "),

@@ -48,7 +48,26 @@ func (l *Linter) checkMemoryLimit(s *server, values startcheck.Values) {
 	}
 }
 
-// checkHeartbeatPorts reports a heartbeat on a port that the server opens for SQL.
+// checkStandbyLimits reports limits that leave no room for the standbys to which the server has channels.
+// Each needs a sender and a slot.
+func (l *Linter) checkStandbyLimits(s *server) {
+	standbys := map[replconn.Endpoint]bool{}
+	for _, c := range s.links() {
+		if !c.slot.IsCrossCluster() && !c.IsCascade.Bool() && !c.IsCrossRegion.Bool() {
+			standbys[c.Remote] = true
+		}
+	}
+	for _, name := range []string{"max_wal_senders", "max_replication_slots"} {
+		limit, known := s.values().Get(name)
+		if known && !s.usesDCF() && limit.Int() < int64(len(standbys)) {
+			s.flawed[name] = true
+			l.addOnce(l.setting(s, name).saying(fmt.Sprintf("%s is lower than the number of standbys, %d", limit, len(standbys)),
+				advice{"while this member is the primary, not all standbys can replicate from it", fmt.Sprintf("set %s = %d", name, max(8, len(standbys)))}))
+		}
+	}
+}
+
+// checkHeartbeatPorts reports a heartbeat on a port that the server opens for SQL: port, and the next one.
 func (l *Linter) checkHeartbeatPorts(s *server) {
 	port, known := s.values().Get("port")
 	listen := strings.Fields(strings.ReplaceAll(s.settings["listen_addresses"], ",", " "))
@@ -56,10 +75,11 @@ func (l *Linter) checkHeartbeatPorts(s *server) {
 		listens := slices.ContainsFunc(listen, func(a string) bool {
 			return a == "*" || a == c.Local.Host.String() || (a == "0.0.0.0" && addrOf(c.Local).Is4())
 		})
-		if !known || !listens || int64(c.Local.HeartbeatPort) != port.Int() {
+		what, taken := map[int64]string{0: "the server's own port", 1: "port + 1, which the server opens too"}[int64(c.Local.HeartbeatPort)-port.Int()]
+		if !known || !listens || !taken {
 			continue
 		}
-		l.addOnce(l.setting(s, c.slot.String()).saying(fmt.Sprintf("%s=%s is the server's own port", replconn.KeyLocalHeartbeatPort, port),
+		l.addOnce(l.setting(s, c.slot.String()).saying(fmt.Sprintf("%s=%d is %s", replconn.KeyLocalHeartbeatPort, c.Local.HeartbeatPort, what),
 			advice{"the server cannot open its heartbeat port",
 				"use a free port in every channel of this file, and as remoteheartbeatport on the other members"}))
 		s.flawed[c.slot.String()] = true

@@ -43,7 +43,7 @@ var dcfAdvice = map[dcf.Reason]advice{
 	dcf.ReasonStreamUnused:     {"the node is not part of the database's group", `write "stream_id":1`},
 	dcf.ReasonTooManyNodes:     {"", "remove nodes from the list"},
 	dcf.ReasonNobodyElectable:  {"the cluster has no primary", "give at least one node the role LEADER or FOLLOWER"},
-	dcf.ReasonTrailingText:     {"DCF ignores this text", "remove it, or move it inside the brackets"},
+	dcf.ReasonTrailingText:     {"", "remove it, or move it inside the brackets"},
 	dcf.ReasonOctal:            {"the server uses a different number", "remove the leading zero"},
 	dcf.ReasonMissingParam:     {"DCF cannot start correctly", "add the parameter"},
 	dcf.ReasonRelativePath:     {"the location depends on the server's working directory", "begin the path with /"},
@@ -151,8 +151,24 @@ func (l *Linter) reportDCF(s *server, p dcf.Problem) {
 	if _, isSet := s.settings[name]; !isSet && dcf.Settings(s.settings).Enabled() {
 		at, subject = dcf.ParamEnable, join(" ", name, subject) // the line that requires the parameter
 	}
-	l.add(l.setting(s, at).saying(join(": ", subject, rule), cmp.Or(a, advice{"DCF rejects or misreads the value", "use one of the allowed values"})))
+	f := l.setting(s, at).saying(join(": ", subject, rule), cmp.Or(a, advice{"DCF rejects or misreads the value", "use one of the allowed values"}))
+	read := dcf.ParseServer(s.settings[dcf.ParamConfig])
+	if effect := toleratedByDCF[p.Reason]; effect != "" && read.Outcome == dcf.OutcomeNodes && len(read.Nodes) >= 3 {
+		f.Warning, f.Effect = true, effect
+	}
+	l.add(f)
 	s.flawed[name] = true
+}
+
+// toleratedByDCF has the effects of the mistakes with which a real group of three or more replicates.
+//
+// read-only
+var toleratedByDCF = map[dcf.Reason]string{
+	dcf.ReasonTrailingText:  "DCF ignores this text",
+	dcf.ReasonDuplicateKey:  "DCF uses the first of the two",
+	dcf.ReasonWeightRange:   "the node's vote does not have the intended weight",
+	dcf.ReasonGroupRange:    "DCF treats a negative group as 0",
+	dcf.ReasonPriorityRange: "DCF treats a negative priority as 0",
 }
 
 // entry names a part of a list for a reader who counts from 1.

@@ -49,14 +49,6 @@ func startsDCF(t *testing.T, list string) bool {
 
 // groupsReplicate reports for each new group whether all its members receive the entries of a leader.
 func groupsReplicate(t *testing.T, texts []string) []bool {
-	// A node accepts connections only from the addresses of the others. Within one host, all come from 10.0.0.1.
-	for _, command := range []string{
-		"address add 10.0.0.2/32 dev lo",
-		"route replace local 10.0.0.1 dev lo table local src 10.0.0.2",
-		"route replace local 10.0.0.2 dev lo table local src 10.0.0.1",
-	} {
-		testkit.Must(t, exec.Command("ip", strings.Fields(command)...).Run())
-	}
 	_, correct, _ := strings.Cut(group()["m1/postgresql.conf"], "dcf_config = ")
 	if !groupReplicates(t, "3 "+strings.Trim(correct, "'\n")) {
 		t.Fatal("a group with a correct list does not replicate")

@@ -219,6 +219,8 @@ func (l *Linter) reportEdit(e edit) {
 		effect = noReplication
 	case replconn.KeyLocalHeartbeatPort, replconn.KeyRemoteHeartbeatPort:
 		effect = "heartbeats on this channel do not arrive"
+	case replconn.KeyLocalService, replconn.KeyRemoteService:
+		at.Warning, effect = true, "replication works, because the server does not read this key"
 	}
 	l.add(at.saying(what, advice{effect, e.fix}))
 }

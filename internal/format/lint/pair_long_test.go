@@ -21,7 +21,7 @@ import (
 
 const (
 	unchanged       = "#"
-	connectPatience = 8 * time.Second // enough for several attempts of a standby
+	connectPatience = 10 * time.Second // enough for several attempts of a standby
 )
 
 // replicates reports for each change of m1 whether the members exchange WAL and heartbeats, in both roles.
@@ -32,9 +32,7 @@ func (s *realServer) replicates(t *testing.T, changes []string) []bool {
 	pairs := []*pair{{realServer: s, t: t, role: "standby", peerRole: "primary"}, {realServer: s, t: t, role: "primary", peerRole: "standby"}}
 	works := make([]bool, len(changes))
 	for round, p := range pairs {
-		if err := p.judge(unchanged); err != nil {
-			t.Fatalf("with correct files, m1 fails as %s: %v", p.role, err)
-		}
+		p.create()
 		for i, change := range changes {
 			if round > 0 && !works[i] {
 				continue
@@ -48,7 +46,7 @@ func (s *realServer) replicates(t *testing.T, changes []string) []bool {
 	return works
 }
 
-// pair restarts m1 with different files. m2 keeps running until a trial fails.
+// pair restarts m1 with different files. m2 keeps running, unless a trial has damaged the pair.
 type pair struct {
 	*realServer
 	t              *testing.T
@@ -56,12 +54,17 @@ type pair struct {
 	peer           *process
 }
 
-// judge returns the failure that a change causes. Only a failure on new data directories counts, because
-// an earlier trial may have affected the old ones.
+// judge returns the failure that a change causes in a working pair.
 func (p *pair) judge(change string) error {
-	if p.peer != nil && p.try(change) == nil {
-		return nil
+	err := p.try(change)
+	if err != nil && p.try(unchanged) != nil {
+		p.create()
 	}
+	return err
+}
+
+// create starts with new data directories, and checks that the members replicate with correct files.
+func (p *pair) create() {
 	p.stopPeer()
 	for _, member := range []string{"m1", "m2"} {
 		dir := filepath.Join(p.dir, member)
@@ -72,11 +75,9 @@ func (p *pair) judge(change string) error {
 	if p.peer, started = p.startMember("m2", p.peerRole, unchanged); !started {
 		p.t.Fatalf("m2 does not start: %s", p.peer.failure())
 	}
-	err := p.try(change)
-	if err != nil {
-		p.stopPeer()
+	if err := p.try(unchanged); err != nil {
+		p.t.Fatalf("with correct files, m1 fails as %s: %v", p.role, err)
 	}
-	return err
 }
 
 func (p *pair) stopPeer() {

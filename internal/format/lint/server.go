@@ -92,6 +92,7 @@ func (l *Linter) server(path, member string, read func(string) ([]byte, error)) 
 		l.checkRedo(s)
 		l.checkCombinations(s)
 		l.checkHeartbeatPorts(s)
+		l.checkStandbyLimits(s)
 		l.checkDCF(s)
 		l.checkDMS(s)
 	}
@@ -235,6 +236,25 @@ func (l *Linter) compareParameters() {
 			// These can be any parameters, so their values may be secrets.
 			f.Problem = "differs from the value of " + l.servers[common].name
 		}
+		if effect := l.harmlessDifference(d); effect != "" {
+			f.Warning, f.Effect = true, effect
+		}
 		l.addOnce(f)
 	}
+}
+
+// harmlessDifference returns the effect of a difference with which real servers replicate, or "".
+func (l *Linter) harmlessDifference(d conf.Difference) string {
+	const changes = "replication works, but the cluster behaves differently after a failover"
+	switch d.Name {
+	case "hot_standby", "synchronous_commit", "most_available_sync", "full_page_writes", "password_encryption_type", "stream_cluster_run_mode":
+		return changes
+	case "wal_level":
+		tooLow := func(v string) bool { return !strings.EqualFold(v, "hot_standby") && !strings.EqualFold(v, "logical") }
+		return problem.If(!slices.ContainsFunc(d.Values, tooLow), changes)
+	case "application_name":
+		isPair := len(l.servers) == 2 && len(l.servers[0].links()) == 1
+		return problem.If(isPair, "replication works, but a third member could not tell these two apart")
+	}
+	return ""
 }

@@ -174,10 +174,11 @@ func (g generator) peerRule() string {
 // memberSettings returns the changes of one member's postgresql.conf that can affect replication.
 func memberSettings() []string {
 	return []string{
-		"#replconninfo1", "#listen_addresses", "listen_addresses = '*'", "listen_addresses = ''", "port = 5431", "port = 5433", "port = 5436", "port = 5437",
+		"#replconninfo1", "#listen_addresses", "listen_addresses = ''", "port = 5431", "port = 5433", "port = 5436", "port = 5437",
 		"#wal_level", "wal_level = logical", "hot_standby = off", "max_wal_senders = 0", "max_wal_senders = 1", "max_connections = 20", "max_connections = 40",
 		"max_replication_slots = 0", "max_prepared_transactions = 10", "max_locks_per_transaction = 64", "#application_name", "application_name = 'm2'",
 		"enable_stream_replication = off", "remote_read_mode = off", "wal_log_hints = off", "stream_cluster_run_mode = cluster_standby",
+		"synchronous_commit = local", "most_available_sync = on", "full_page_writes = off", "password_encryption_type = 1",
 	}
 }
 

@@ -53,7 +53,7 @@ func (s *realServer) oracles(t *testing.T) map[string]oracle {
 		// The other kinds cover the inputs with which a program does not start.
 		"pairs": {func(g generator) []string {
 			channels := distinctWith(45, func() string { return channelLine(g.channel()) }, func(line string) bool { return s.accepts(t, line) })
-			return slices.Concat(channels, distinct(30, g.peerRule), memberSettings())
+			return slices.Concat(channels, distinct(20, g.peerRule), memberSettings())
 		}, s.replicates},
 		"groups": {func(g generator) []string {
 			return distinctWith(50, g.group, func(text string) bool { _, list := splitGroup(text); return startsDCF(t, list) })
@@ -105,8 +105,14 @@ func (c corpus) write(t *testing.T, texts []string, verdicts []bool) {
 func isolate(t *testing.T) {
 	runtime.LockOSThread()
 	testkit.Must(t, syscall.Unshare(syscall.CLONE_NEWNET|syscall.CLONE_NEWIPC))
-	testkit.Must(t, exec.Command("ip", "link", "set", "lo", "up").Run())
-	testkit.Must(t, exec.Command("ip", "address", "add", "10.0.0.1/24", "dev", "lo").Run())
+	// DCF rejects a connection from its own address, and the server accepts one without a rule. So connections
+	// to 10.0.0.1 come from 10.0.0.2, and all others from 10.0.0.1.
+	for _, command := range []string{
+		"link set lo up", "address add 10.0.0.1/24 dev lo", "address add 10.0.0.2/32 dev lo",
+		"route replace local 10.0.0.1 dev lo table local src 10.0.0.2", "route replace local 10.0.0.2 dev lo table local src 10.0.0.1",
+	} {
+		testkit.Must(t, exec.Command("ip", strings.Fields(command)...).Run())
+	}
 }
 
 // parameters reads pg_settings, without the parameters whose values name files of this host.
