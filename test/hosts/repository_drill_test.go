@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"flag"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -98,7 +99,24 @@ func (d *repositoryDrill) heal() {
 		d.mount(h, true)
 		d.clocks[h].Set(0)
 	}
-	d.judge(d.awaitPoint("the repair", time.Now()))
+	repaired := time.Now()
+	var point time.Time
+	d.Until("a healthy status with a recovery point after the repair", func() (passes bool) {
+		if point, passes = d.check(); !passes {
+			d.dropFutureBackups()
+		}
+		return passes && point.After(repaired)
+	})
+	d.judge(point)
+}
+
+// dropFutureBackups follows the advice of the one alarm that outlasts a repair. A clock that jumps during a backup causes it.
+func (d *repositoryDrill) dropFutureBackups() {
+	status, _ := d.Gausskit(d.Hosts[0], "status")
+	if primary := d.primaryAmong(d.Hosts); primary != nil && strings.Contains(status, "[backup-in-future") {
+		out, _ := fixture.Result(d.on(primary, d.Program, "backup", "--drop-future", "-c", primary.File)) // it is refused until the clocks are compared
+		d.Note("%s$ gausskit backup --drop-future\n%s", primary, out)
+	}
 }
 
 func (d *repositoryDrill) judge(point time.Time) {
