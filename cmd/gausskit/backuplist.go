@@ -76,6 +76,9 @@ func (p *program) backupListText(list member.BackupList) string {
 			if b.Damaged {
 				kind += ", has damaged pages"
 			}
+			if b.Incomplete {
+				kind += ", not restorable: lacks files"
+			}
 			if b.Omitted != "" {
 				kind += ", not restorable: lacks the tablespace in " + plain(b.Omitted)
 			}

@@ -311,7 +311,9 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 		take := func(out io.Writer) error { return a.backUp(ctx, out, full, needs.Note) }
 		_, err = runLogged(k.log, "backup", take, zap.String("reason", reason), zap.Bool("full", full))
 	}
-	if traces && err == nil {
+	if err != nil && !a.setup.Gauss { // the catalog may now have a backup that is incomplete
+		k.traceAt = time.Time{}
+	} else if traces && err == nil {
 		k.traceAt = time.Now().Add(upkeepInterval)
 	}
 	if reason != "" {

@@ -45,6 +45,8 @@ type StoredBackup struct {
 	Damaged bool `json:"damaged,omitempty"`
 	// Omitted names the locations of the tablespaces that the backup lacks. A restore skips such a backup.
 	Omitted string `json:"omitted,omitempty"`
+	// Incomplete is true if the repository lacks a file that the backup needs. A restore skips such a backup.
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // ListBackups reads [Config].BackupRepository. On a host that has no database or no such repository, it reads the
@@ -84,7 +86,7 @@ func (r repositoryAccess) list(ctx context.Context, own string) (BackupList, err
 			out.Periods = append(out.Periods, RestorePeriod{p.From.UTC(), p.To.UTC()})
 		}
 		for _, b := range a.Backups {
-			out.Backups = append(out.Backups, StoredBackup{b.Label, b.Full, b.End.UTC(), b.Size, b.Abandoned, b.Damaged, b.Omitted})
+			out.Backups = append(out.Backups, StoredBackup{b.Label, b.Full, b.End.UTC(), b.Size, b.Abandoned, b.Damaged, b.Omitted, b.Incomplete})
 		}
 		list.Archives = append(list.Archives, out)
 	}

@@ -116,6 +116,30 @@ func TestRepositoryRecoversFromLostFilesAndAWrongClock(t *testing.T) {
 	s.wantRestored(s.freeze(), "", point)
 }
 
+// TestBackupThatLacksAFileIsReplaced deletes a file that pgBackRest's catalog does not name.
+func TestBackupThatLacksAFileIsReplaced(t *testing.T) {
+	s := newShareLab(t, 1, "retention: 7d, verify: off")
+	if s == nil {
+		return
+	}
+	h := s.Hosts[0]
+	s.expect(h, 0, "backed up", "backup", "--full")
+	s.expect(h, 0, "backed up", "backup")
+	point := s.awaitPoint("the backups", time.Now())
+	s.shell("rm backup/*/" + s.backups()[1].Label + "/pg_data/backup_label.zst")
+	s.expect(h, 0, "incremental, not restorable: lacks files", "backup", "list")
+	s.wantRestored(s.freeze(), "", point)
+
+	s.Restart(h) // a running member looks again only after an hour
+	s.AwaitOutput(h, 7, "recovery-point-late", "status", "--check")
+	s.expect(h, 0, "backed up", "backup")
+	point = s.awaitPoint("the repair", time.Now())
+	if all := s.backups(); !all[3].Full || all[3].Incomplete {
+		t.Errorf("the backups are %v, want a complete full one after the incomplete ones", all)
+	}
+	s.wantRestored(s.freeze(), "", point)
+}
+
 // reloadWith replaces a text in a host's member file, and reloads it.
 func (s *shareLab) reloadWith(h *host, old, with string) {
 	s.Configure(h, s.Replace(s.ReadFile(h.File), old, with))

@@ -49,12 +49,14 @@ type Backup struct {
 	external string // gs_probackup's list of the directories that it has copied besides the data directory
 	parent   string // the label of the backup on which an incremental one depends
 	owners   string // pgBackRest's ownersAnnotation
+	stored   int64  // the size of its own files in pgBackRest's repository
 
 	// [Tool.ReadWAL] sets the following fields.
 
-	Until     time.Time // when the last segment that can be replayed after the backup was archived; at least End
-	Gap       bool      // the archive has later segments, after a missing one
-	Abandoned bool      // a failover has discarded WAL that the backup needs
+	Until      time.Time // when the last segment that can be replayed after the backup was archived; at least End
+	Gap        bool      // the archive has later segments, after a missing one
+	Abandoned  bool      // a failover has discarded WAL that the backup needs
+	Incomplete bool      // the repository lacks a file of the backup, or of one on which it depends
 }
 
 // Note is what gausskit stores with a backup in the tool's catalog.
@@ -129,7 +131,7 @@ func (a Archive) labeled(label string) Backup {
 }
 
 // usable reports whether a restore can start from the backup, and reach the cluster's WAL.
-func (b Backup) usable() bool { return !b.Abandoned && b.Omitted == "" }
+func (b Backup) usable() bool { return !b.Abandoned && !b.Incomplete && b.Omitted == "" }
 
 // hasCompleteBefore reports whether a backup with all tablespaces has ended before a time.
 func (a Archive) hasCompleteBefore(t time.Time) bool {

@@ -18,7 +18,10 @@ type Target struct {
 	Timeline        uint32
 }
 
-func (t Target) startsFrom(b Backup) bool { return b.Omitted == "" && t.reachedFrom(b) }
+// startsFrom accepts an incomplete backup only by its label. The tool then reports what is missing.
+func (t Target) startsFrom(b Backup) bool {
+	return b.Omitted == "" && (!b.Incomplete || t.Backup != "") && t.reachedFrom(b)
+}
 
 func (t Target) reachedFrom(b Backup) bool {
 	inTime := t.Time.IsZero() || !b.End.After(t.Time)
@@ -49,6 +52,8 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 	switch _, known := c.Find(t.Archive); {
 	case t.Archive != "" && !known:
 		return "", b, fmt.Errorf("setup.restore.archive is %q, but the repository has only %s", t.Archive, c.describe())
+	case incomplete.Label != "" && incomplete.Omitted == "":
+		return "", b, fmt.Errorf("the repository lacks files that the backup %s needs, and no complete backup reaches the target", incomplete.Label)
 	case incomplete.Label != "":
 		return "", b, fmt.Errorf("the backup %s lacks the tablespace in %s, and no complete backup reaches the target; see %s",
 			incomplete.Label, incomplete.Omitted, incompleteHelp)
@@ -94,7 +99,7 @@ func (c Catalog) checkReadable(t Target) error {
 const incompleteHelp = "docs/opengauss/opengauss-backup.md#incomplete-backups"
 
 // incompleteFor returns a backup if the newest archive that reaches a target does so only with backups that lack a
-// tablespace. An older database must not take its place unnoticed.
+// tablespace or a file. An older database must not take its place unnoticed.
 func (c Catalog) incompleteFor(t Target) Backup {
 	for _, a := range slices.Backward(c) {
 		if t.Archive != "" && t.Archive != a.Name {

@@ -135,9 +135,12 @@ type stanzaInfo struct {
 		Error              bool
 		Annotation         map[string]string
 		Archive            struct{ Stop string }
-		Info               struct{ Size int64 }
-		LSN                struct{ Start, Stop ha.LSN }
-		Timestamp          struct{ Start, Stop int64 }
+		Info               struct {
+			Size       int64
+			Repository struct{ Delta int64 }
+		}
+		LSN       struct{ Start, Stop ha.LSN }
+		Timestamp struct{ Start, Stop int64 }
 	}
 }
 
@@ -164,7 +167,7 @@ func parseInfo(text []byte) (all Catalog, err error) {
 		for _, b := range s.Backup {
 			a.Backups = append(a.Backups, Backup{Label: b.Label, Full: b.Type == "full", Size: b.Info.Size, Note: parseNote(b.Annotation[annotation]),
 				Start: time.Unix(b.Timestamp.Start, 0), End: time.Unix(b.Timestamp.Stop+1, 0), EndLSN: b.LSN.Stop, EndSegment: b.Archive.Stop,
-				Damaged: b.Error, StartLSN: b.LSN.Start, parent: b.Prior, owners: b.Annotation[ownersAnnotation]})
+				Damaged: b.Error, StartLSN: b.LSN.Start, parent: b.Prior, stored: b.Info.Repository.Delta, owners: b.Annotation[ownersAnnotation]})
 			if owners := b.Annotation[ownersAnnotation]; owners != "" {
 				a.Owners = strings.Split(owners, ",")
 			}
@@ -182,26 +185,36 @@ func parseInfo(text []byte) (all Catalog, err error) {
 	return all.sorted(byLabel), nil // unlike the dates, the labels always increase
 }
 
-// files returns the modification times of the files below a directory of the repository.
-func (p pgBackRest) files(ctx context.Context, dir string) (map[string]time.Time, error) {
+// entry is an element of the output of "pgbackrest repo-ls".
+type entry struct {
+	Type       string
+	Time, Size int64
+}
+
+// entries returns the files below a directory of the repository, by their paths in that directory.
+func (p pgBackRest) entries(ctx context.Context, dir string) (map[string]entry, error) {
 	out, err := p.run(ctx, longTimeout, p.command("--recurse", "--output=json", "repo-ls", dir))
 	if err != nil {
 		return nil, err
 	}
-	var entries map[string]struct {
-		Type string
-		Time int64
-	}
+	var entries map[string]entry
 	if err := json.Unmarshal(out, &entries); err != nil {
 		return nil, fmt.Errorf("cannot parse the output of pgbackrest repo-ls: %w", err)
 	}
+	maps.DeleteFunc(entries, func(_ string, e entry) bool { return e.Type != "file" })
+	return entries, nil
+}
+
+// files returns the modification times of the files below a directory of the repository.
+func (p pgBackRest) files(ctx context.Context, dir string) (map[string]time.Time, error) {
+	entries, err := p.entries(ctx, dir)
 	files := map[string]time.Time{}
 	for name, e := range entries {
-		if e.Type == "file" && !strings.HasSuffix(name, ".tmp") {
+		if !strings.HasSuffix(name, ".tmp") {
 			files[path.Join(dir, name)] = time.Unix(e.Time, 0)
 		}
 	}
-	return files, nil
+	return files, err
 }
 
 func (p pgBackRest) ReadWAL(ctx context.Context, a *Archive) error {
@@ -225,7 +238,7 @@ func (p pgBackRest) ReadWAL(ctx context.Context, a *Archive) error {
 		}
 	}
 	a.trace(segments, history)
-	return nil
+	return p.findIncomplete(ctx, a)
 }
 
 func (p pgBackRest) readHistory(ctx context.Context, file string) (history []pgformat.Branch, err error) {
@@ -269,6 +282,15 @@ func (p pgBackRest) each(ctx context.Context, timeout time.Duration, archive str
 const annotation = "gausskit"
 
 func (p pgBackRest) Backup(ctx context.Context, archive string, full bool, note Note, out io.Writer) error {
+	if !full {
+		parent, err := p.checkedLatest(ctx, archive)
+		if err != nil {
+			return err
+		}
+		if full = parent.Incomplete; full {
+			fmt.Fprintf(out, "taking a full backup, because the repository lacks files that backup %s needs\n", parent.Label)
+		}
+	}
 	kind := "--type=incr"
 	if full {
 		kind = "--type=full"
@@ -279,7 +301,14 @@ func (p pgBackRest) Backup(ctx context.Context, archive string, full bool, note 
 	}
 	cmd := p.command("--stanza="+archive, kind, "--annotation="+annotation+"="+note.String(), "backup")
 	cmd.Env = append(cmd.Env, zone, withoutTimeouts(note.Version))
-	return p.stream(ctx, out, cmd)
+	if err := p.stream(ctx, out, cmd); err != nil {
+		return err
+	}
+	taken, err := p.checkedLatest(ctx, archive)
+	if taken.Incomplete {
+		return fmt.Errorf("the repository lacks files that the new backup %s needs; check that its directory stays mounted", taken.Label)
+	}
+	return err
 }
 
 func (p pgBackRest) Delete(ctx context.Context, archive string) error {

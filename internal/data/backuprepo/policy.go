@@ -51,6 +51,8 @@ func (a Archive) Due(n Needs, now time.Time) (reason string, full bool) {
 		return "the database has no backup", true
 	case last.Omitted != "" || lastFull.Omitted != "":
 		return "the last backup lacks a tablespace", true
+	case last.Incomplete:
+		return "the repository lacks files that the last backup needs", true
 	case last.isFuture(now) || lastFull.isFuture(now):
 		return "the last backup is dated in the future", true
 	case n.Full(lastFull.Start, now):

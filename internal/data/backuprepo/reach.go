@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/data/restore"
@@ -113,6 +114,9 @@ func (w walPath) startOf(timeline uint32) ha.LSN {
 type Listings struct {
 	full map[string][]string
 	turn int
+
+	complete   string // the label of a backup that had all its files
+	completeAt time.Time
 }
 
 // read returns the names in the directories. A directory is full if it has the given number of segments.
@@ -185,6 +189,16 @@ func (p pgBackRest) Reach(ctx context.Context, a Archive, seen *Listings) (Reach
 	b := a.base(w)
 	if b.Label == "" {
 		return Reach{}, nil
+	}
+	if seen.complete != b.Label || time.Since(seen.completeAt) > time.Hour {
+		a.Backups = slices.Clone(a.Backups)
+		if err := p.findIncomplete(ctx, &a); err != nil {
+			return Reach{}, err
+		}
+		if a.labeled(b.Label).Incomplete {
+			return Reach{Backup: b, Missing: "files that backup " + b.Label + " needs"}, nil
+		}
+		seen.complete, seen.completeAt = b.Label, time.Now()
 	}
 	labels, err := p.names(ctx, "backup/"+a.Name)
 	if err != nil {

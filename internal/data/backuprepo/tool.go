@@ -45,7 +45,7 @@ type Setup struct {
 type Tool interface {
 	// List returns the archives with their complete backups, oldest first. The error of a single archive is in [Archive].Err.
 	List(ctx context.Context) (Catalog, error)
-	// ReadWAL adds the archived segments to an archive, and marks its abandoned backups. It lists every file.
+	// ReadWAL adds the archived segments to an archive, and marks its abandoned and incomplete backups. It lists every file.
 	ReadWAL(ctx context.Context, a *Archive) error
 	// Reach says how far a restore of an archive gets. It lists only the WAL since the last backup.
 	Reach(ctx context.Context, a Archive, seen *Listings) (Reach, error)
