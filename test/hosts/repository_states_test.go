@@ -56,12 +56,12 @@ func TestRecoveryPointFollowsTheRepository(t *testing.T) {
 		t.Error("the metrics lack the age of the recovery point")
 	}
 
-	count := len(s.backups())
 	s.shell(`rm $(ls archive/*/*/*/*.zst | grep -v partial | tail -n 2 | head -n 1)`)
 	s.AwaitOutput(primary, 7, "recovery-point-late", "status", "--check")
-	if point, _ := s.check(); point.After(lost) && len(s.backups()) == count {
-		t.Errorf("the recovery point is still %v, after the gap", point)
-	}
+	s.Until("a recovery point from before the gap", func() bool { // the alarm precedes it
+		point, _ := s.check()
+		return !point.After(lost)
+	})
 	point := s.awaitPoint("the backup that closes the gap", time.Now())
 	s.wantRestored(s.freeze(), "", point)
 }
