@@ -16,19 +16,19 @@ func pairBugs() []Mutation {
 				"case v.Seal == 0 && p.Voters == 2:"}},
 		},
 		{
-			Name: "node armed although its peer is sealed", Theme: theme, Breaks: []string{"T1"},
+			Name: "node armed although its peer is sealed", First: 59, Theme: theme, Breaks: []string{"T1"},
 			Edits: []Edit{{"internal/pair/voter.go",
 				"v.Armed || p.Voters == 1 || p.PeerOpen, 0",
 				"true, 0"}},
 		},
 		{
-			Name: "confirmation used after the fenced host has returned", Theme: theme, Breaks: []string{"T1"},
+			Name: "confirmation used after the fenced host has returned", First: 338, Theme: theme, Breaks: []string{"T1"},
 			Edits: []Edit{{"internal/pair/voter.go",
 				"if seal == 0 || seal != v.Seal {",
 				"if seal == 0 {"}},
 		},
 		{
-			Name: "both hosts fence in the same turn", Theme: theme, Breaks: []string{"T2"},
+			Name: "both hosts fence in the same turn", First: 2344, Theme: theme, Breaks: []string{"T2"},
 			Edits: []Edit{{"internal/pair/decide.go",
 				"		opens += turn\n",
 				"		opens += window\n"}},
