@@ -95,7 +95,7 @@ func TestDirectoryRepository(t *testing.T) {
 	s.must(d.writer.lost(t.Context(), c.writes(), d.writer.Rows()))
 }
 
-// TestRestoreInPod runs gausskit restore in a Pod, and then creates the resource again on its volumes, with new addresses.
+// TestRestoreInPod runs gausskit restore in a Pod, and then creates the resource again on its volumes. It must still own its archive.
 func TestRestoreInPod(t *testing.T) {
 	s := newGentleSite(t)
 	if !isInstalled("pgbackrest") {
@@ -117,9 +117,7 @@ func TestRestoreInPod(t *testing.T) {
 
 	s.kubectl("delete", "gk", "orders", "--cascade=foreground")
 	c := s.create("orders", spec)
-	c.reports(api.Ready, "AcceptsWrites", "")
-	c.reports(api.Healthy, "Degraded", "--take-over")
-	c.gausskit(c.primary().Name, "backup", "--take-over")
 	c.settle()
+	c.gausskit(c.primary().Name, "backup")
 	s.expect(c.writes(), digest, want)
 }
