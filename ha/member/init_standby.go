@@ -51,7 +51,7 @@ func initStandbySite(ctx context.Context, path string, o InitOptions) (Config, e
 		err = secrets.takeCopies(&s.source, copies)
 	}
 	if err == nil {
-		s.servers, err = s.source.serverAddresses(ctx)
+		s.servers, err = s.source.statusReader().serverAddresses(ctx)
 	}
 	if err != nil {
 		return Config{}, fmt.Errorf("member: init: %w", err)
@@ -161,10 +161,10 @@ func (d *secretsDir) takeCopies(source *Config, copies map[string]string) error 
 }
 
 // serverAddresses reads the addresses of a cluster's servers from its store, which also verifies the secrets and the network.
-func (c *Config) serverAddresses(ctx context.Context) (addresses []string, err error) {
-	status, err := c.statusReader().read(ctx)
+func (r statusReader) serverAddresses(ctx context.Context) (addresses []string, err error) {
+	status, err := r.read(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the status of %s: %w; its members must be running, and their store must be reachable", c.Cluster, err)
+		return nil, fmt.Errorf("cannot read the status of %s: %w; its members must be running, and their store must be reachable", r.cluster, err)
 	}
 	for _, m := range status.Members {
 		if m.Status.Address != "" {
@@ -172,7 +172,7 @@ func (c *Config) serverAddresses(ctx context.Context) (addresses []string, err e
 		}
 	}
 	if len(addresses) == 0 {
-		return nil, fmt.Errorf("%s has no members yet; start them first", c.Cluster)
+		return nil, fmt.Errorf("%s has no members yet; start them first", r.cluster)
 	}
 	return addresses, nil
 }
