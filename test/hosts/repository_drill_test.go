@@ -35,6 +35,7 @@ func TestRepositoryDrill(t *testing.T) {
 	chosen := cmp.Or(*seed, rand.Uint64())
 	t.Logf("repeat these events with -seed %d", chosen)
 	d := &repositoryDrill{shareLab: s, random: rand.New(rand.NewPCG(chosen, 0))}
+	d.awaitPoint("the creation of the table", time.Now())
 	first := d.backups()[0].Label
 	events := []func(*host){d.loseShare, d.jumpClock, d.failOver}
 	for i := range *backupEvents {
