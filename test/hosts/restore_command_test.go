@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -191,4 +192,25 @@ func TestRestoreReadsTheEndOfATimeline(t *testing.T) {
 	if got := n.query("SHOW max_connections"); got != "60" || strings.Contains(n.enter(first, "gausskit status"), "restart pending") {
 		t.Errorf("the restored primary has max_connections %s or needs a restart, want 60", got)
 	}
+}
+
+// TestRestoreCommandHasEveryTablespace restores in place and undoes that, with every kind of table in both kinds of tablespace.
+func TestRestoreCommandHasEveryTablespace(t *testing.T) {
+	g := newGaussVolumes(t)
+	if g == nil {
+		return
+	}
+	g.createTables()
+	g.addKeys(g.Replace(g.example(gaussBackupManual, "backupRepository"), "14d", "14d, verify: off"))
+	g.Signal(syscall.SIGHUP, g.Hosts...)
+	backups := g.awaitBackups(1).Backups
+	g.Until("the end of the backup", func() bool { return time.Now().After(backups[len(backups)-1].Finished) })
+	restored := g.change(1)
+	target := g.query("SELECT now()")
+	former := g.change(2)
+	g.gausskit(g.standby(), true, "restored up to", "restore", "--yes", "--timeout="+g.Timeout.String(), "--to", target)
+	g.hasRows(restored)
+	g.gausskit(g.standby(), true, "", "restore", "--undo", "--yes", "--timeout="+g.Timeout.String())
+	g.hasRows(former)
+	g.healthy(g.Hosts...)
 }
