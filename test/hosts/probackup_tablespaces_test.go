@@ -6,13 +6,13 @@
 package hosts
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
 const gaussBackupManual = "opengauss/opengauss-backup.md"
@@ -20,7 +20,7 @@ const gaussBackupManual = "opengauss/opengauss-backup.md"
 // gaussVolumes is an openGauss cluster whose hosts each have their own volume at the same path.
 type gaussVolumes struct {
 	*newcomer
-	tables []string
+	tables untidy.Gauss
 }
 
 // newGaussVolumes starts the cluster. Like newLab, it may return nil.
@@ -30,35 +30,18 @@ func newGaussVolumes(t *testing.T) *gaussVolumes {
 	if n == nil {
 		return nil
 	}
-	g := &gaussVolumes{newcomer: n}
+	g := &gaussVolumes{newcomer: n, tables: untidy.Gauss{Database: "orders", Location: n.AddVolumes("omm") + "/far", Exhaustive: true}}
 	n.oldNew = []string{"-- gs_probackup", "-- env LD_LIBRARY_PATH=" + home + "/lib " + home + "/bin/gs_probackup"}
-	n.Launch = func(h *host) *exec.Cmd {
-		return g.withVolume(h, "setpriv", "--reuid", "omm", "--regid", "omm", "--init-groups", n.Program, "member", "-c", h.File)
-	}
-	n.enter(n.Hosts[0], "install -d -o omm /mnt/backup "+g.volume())
-	g.formatVolumes()
+	n.enter(n.Hosts[0], "install -d -o omm /mnt/backup")
 	n.writeFiles(" --engine opengauss --timing careful") // a backup and a verification share one machine with the servers
 	n.Boot(n.Hosts...)
 	return g
 }
 
-func (g *gaussVolumes) volume() string { return g.Path("volume") }
-
-func (g *gaussVolumes) formatVolumes() {
-	for _, h := range g.Hosts {
-		g.enter(h, "cd "+h.Dir+"; rm -rf volume; install -d -o omm volume")
-	}
-}
-
-func (g *gaussVolumes) withVolume(h *host, args ...string) *exec.Cmd {
-	mount := []string{"-m", "--ipc", "sh", "-c", `mount --bind "$1" "$2" && shift 2 && exec "$@"`, "sh", h.Dir + "/volume", g.volume()}
-	return h.Command(g.Context(), "unshare", append(mount, args...)...)
-}
-
-// gausskit runs a command that needs the host's volume, and checks its result and its output.
+// gausskit runs a command, and checks its result and its output.
 func (g *gaussVolumes) gausskit(h *host, succeeds bool, want string, args ...string) string {
 	g.Helper()
-	cmd := g.withVolume(h, append([]string{g.Program}, args...)...)
+	cmd := h.Command(g.Context(), g.Program, args...)
 	cmd.Env = append(os.Environ(), "GAUSSKIT_CONFIG="+h.File)
 	out, err := cmd.CombinedOutput()
 	g.Note("%s$ gausskit %s\n%s", h.Name, strings.Join(args, " "), out)
@@ -68,72 +51,25 @@ func (g *gaussVolumes) gausskit(h *host, succeeds bool, want string, args ...str
 	return string(out)
 }
 
-// createTables creates every kind of table in the default tablespace, a relative one and an absolute one. Two more
-// databases, one of whose names needs quotes, live in the absolute one.
-func (g *gaussVolumes) createTables() {
-	g.query("CREATE TABLESPACE near RELATIVE LOCATION 'near'")
-	g.query("CREATE TABLESPACE far LOCATION '" + g.volume() + "/far'")
-	g.query(`CREATE DATABASE \"FarAway\" TABLESPACE far`)
-	g.query("CREATE DATABASE remote TABLESPACE far")
-	kinds := map[string]string{
-		"heap": "", "ustore": "WITH (storage_type = ustore)", "columns": "WITH (orientation = column)", "segments": "WITH (segment = on)",
-		"parts": "", "columnparts": "WITH (orientation = column)", "segmentparts": "WITH (segment = on)",
-	}
-	var statements []string
-	for _, space := range []string{"pg_default", "near", "far"} {
-		for kind, options := range kinds {
-			table, partitions, local := space+"_"+kind, "", ""
-			if strings.HasSuffix(kind, "parts") {
-				partitions = "PARTITION BY RANGE (n) (PARTITION low VALUES LESS THAN (1000), PARTITION high VALUES LESS THAN (MAXVALUE))"
-				local = "LOCAL"
-			}
-			g.tables = append(g.tables, table)
-			statements = append(statements, fmt.Sprintf("CREATE TABLE %s (n int, body text) %s TABLESPACE %s %s", table, options, space, partitions),
-				fmt.Sprintf("CREATE INDEX ON %s (n) %s TABLESPACE %s", table, local, space),
-				fmt.Sprintf("INSERT INTO %s SELECT n, md5(n::text) FROM generate_series(1, 2000) n", table))
-		}
-	}
-	for _, statement := range statements {
-		g.query(statement)
-	}
-	g.inRemote("CREATE TABLE steps (n int)")
+func (g *gaussVolumes) createTables() { g.Must(g.tables.Create(g.SQL(g.awaitFullRedundancy()))) }
+
+// change modifies every table, and returns the new rows.
+func (g *gaussVolumes) change(step int) untidy.Digest {
+	primary := g.SQL(g.awaitFullRedundancy())
+	g.Must(g.tables.Change(primary, step))
+	rows, err := g.tables.Digest(primary)
+	g.Must(err)
+	return rows
 }
 
-func (g *gaussVolumes) inRemote(statement string) string {
-	return g.enter(g.awaitFullRedundancy(), `gausskit sql -d remote "`+statement+`" -- -Atq`)
-}
-
-// change modifies every table, and returns the result of rows.
-func (g *gaussVolumes) change(step int) string {
-	var statements string
-	for _, table := range g.tables {
-		statements += fmt.Sprintf("UPDATE %[1]s SET body = md5(body) WHERE n %% 7 = %[2]d; DELETE FROM %[1]s WHERE n %% 100 = %[2]d; "+
-			"INSERT INTO %[1]s SELECT n + 10000 * %[2]d, md5(n::text) FROM generate_series(1, 300) n; ", table, step)
-	}
-	g.query(statements)
-	g.inRemote(fmt.Sprintf("INSERT INTO steps VALUES (%d)", step))
-	return g.rows()
-}
-
-// rows returns the size and a hash of every table.
-func (g *gaussVolumes) rows() string {
-	var queries []string
-	for _, table := range g.tables {
-		queries = append(queries, fmt.Sprintf("SELECT '%s', count(*), md5(string_agg(n || body, ',' ORDER BY n)) FROM %[1]s", table))
-	}
-	return g.query(strings.Join(queries, " UNION ALL ")+" ORDER BY 1") + "\n" + g.inRemote("SELECT string_agg(n::text, ' ' ORDER BY n) FROM steps")
-}
-
-func (g *gaussVolumes) hasRows(want string) {
+func (g *gaussVolumes) hasRows(want untidy.Digest) {
 	g.Helper()
-	if got := g.rows(); got != want {
-		g.Fatalf("the restored tables are\n%s\nwant\n%s", got, want)
-	}
+	g.Must(g.tables.Check(g.SQL(g.awaitFullRedundancy()), want))
 }
 
 func (g *gaussVolumes) replaceHosts() {
 	g.loseEverything()
-	g.formatVolumes()
+	g.FormatVolumes(g.Hosts...)
 }
 
 // TestRepositoryHasEveryTablespace restores a full and an incremental backup from different members to a time, on new hosts.

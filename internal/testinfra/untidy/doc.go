@@ -19,4 +19,7 @@
 //   - a transaction that is only partly present, or a sequence that would repeat a value;
 //   - an index that disagrees with its heap, or a page that cannot be read;
 //   - a standby that differs from the primary, also in writes whose outcome is unknown.
+//
+// [Gauss] is the counterpart for openGauss: two databases, a relative and an absolute tablespace, and heap, Ustore,
+// column, partitioned, segment, compressed and unlogged tables. It has no workload; a test changes it in steps.
 package untidy
