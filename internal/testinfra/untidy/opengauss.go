@@ -15,7 +15,7 @@ import (
 )
 
 // SQL runs statements as the superuser in a database of one server, and returns the only value of their result, if any.
-// The text may hold several statements and double quotes.
+// The text may hold double quotes, and several statements, of which the first error must be returned.
 type SQL func(database, statements string) (string, error)
 
 // Gauss describes the untidy database of openGauss. It has no state, so the same value serves every member, a restored
@@ -35,6 +35,11 @@ type Gauss struct {
 	Exhaustive bool
 }
 
+// GaussParameter allows compressed row tables on 6.0. On a server without it, [Gauss.Create] compresses column tables instead.
+const GaussParameter = "support_extended_features"
+
+const compressedRows, compressedColumns = "WITH (compresstype = 2, compress_chunk_size = 1024)", "WITH (orientation = column, compression = high)"
+
 // secondDatabase has a name that needs quotes.
 const secondDatabase = "FarAway"
 
@@ -49,7 +54,7 @@ func gaussKinds() []gaussKind {
 		{name: "heap"},
 		{name: "ustore", options: "WITH (storage_type = ustore)"},
 		{name: "columns", options: "WITH (orientation = column)"},
-		{name: "compressed", options: "WITH (compresstype = 2, compress_chunk_size = 1024)"},
+		{name: "compressed", options: compressedRows},
 		{name: "unlogged", unlogged: true},
 		{name: "parts", partitioned: true},
 		{name: "columnparts", options: "WITH (orientation = column)", partitioned: true},
@@ -126,7 +131,16 @@ func (g Gauss) Create(primary SQL) error {
 			return fmt.Errorf("untidy: cannot run %s: %w", statement, err)
 		}
 	}
-	return g.forEachTable(primary, "create", "CREATE SCHEMA untidy; ", gaussTable.definition)
+	extended, err := primary("postgres", "SHOW "+GaussParameter)
+	if err != nil {
+		return fmt.Errorf("untidy: cannot read %s: %w", GaussParameter, err)
+	}
+	return g.forEachTable(primary, "create", "CREATE SCHEMA untidy; ", func(t gaussTable) string {
+		if t.options == compressedRows && strings.TrimSpace(extended) != "on" {
+			t.options = compressedColumns
+		}
+		return t.definition()
+	})
 }
 
 // Change updates, deletes and inserts rows of every table, in one transaction for each database. Steps start at 1.
@@ -139,11 +153,11 @@ func (g Gauss) Change(primary SQL, step int) error {
 
 func (g Gauss) forEachTable(primary SQL, verb, preamble string, statements func(gaussTable) string) error {
 	for database, tables := range g.tables() {
-		text := preamble
+		text := "START TRANSACTION; " + preamble
 		for _, t := range tables {
 			text += statements(t)
 		}
-		if _, err := primary(database, text); err != nil {
+		if _, err := primary(database, text+"COMMIT"); err != nil {
 			return fmt.Errorf("untidy: cannot %s the tables of %s: %w", verb, database, err)
 		}
 	}
