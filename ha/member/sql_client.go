@@ -56,6 +56,9 @@ func (s sqlClient) command(ctx context.Context, to DSN, args ...string) (*exec.C
 				cmd.Args, cmd.Stdin = append(cmd.Args, "--pipeline"), strings.NewReader(password+"\n")
 			}
 		}
+		if slices.Contains(args, "-c") { // unlike psql, gsql continues after an error there, and reports only the last result
+			cmd.Args = append(cmd.Args, "-v", "ON_ERROR_STOP=1")
+		}
 		cmd.Args = append(cmd.Args, args...)
 		s.runAsServerUser(cmd, &local) // the initial user then needs no password
 		if to.RootCert != "" {
