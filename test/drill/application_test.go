@@ -24,10 +24,11 @@ import (
 
 // application writes to every host that accepts writes, without asking which one is the primary.
 // A second writable server therefore shows up as lost rows. Its table "acked" works on every engine,
-// and shows the drill where and when writes succeed. On PostgreSQL it also uses the untidy database.
+// and shows the drill where and when writes succeed. On a real server it also uses the untidy database.
 type application struct {
 	c      *cluster
 	db     *untidy.Database // nil with openGauss
+	gauss  *gaussTables     // nil with PostgreSQL and the stand-in
 	ledger *rowtest.Ledger
 	gaps   rowtest.Gaps
 	void   map[int64]bool // rows whose loss the operator has accepted; true if they must be gone
@@ -80,6 +81,7 @@ func (a *application) createSchema(cfg untidy.Config) {
 		c.Must(err)
 	}
 	if !c.engine.isPostgres() {
+		a.gauss = c.createGaussTables(primary)
 		return
 	}
 	cfg.Tablespace, cfg.Collation = c.Path("tablespace/untidy"), untidy.CollationFor(c.engine.programs, c.engine.olderMinor)

@@ -41,6 +41,8 @@ type engine struct {
 
 func (e engine) isPostgres() bool { return e.name == "postgresql" }
 
+const gaussParameters = "shared_buffers: 64MB, cstore_buffers: 16MB, " + untidy.GaussParameter + ": on"
+
 const rowsTable = "CREATE TABLE acked (n bigint PRIMARY KEY)"
 
 // workload returns the schema and the background statements for a real server.
@@ -91,9 +93,8 @@ func (c *cluster) chooseEngine(lan *hostlab.LAN) engine {
 	case "opengauss":
 		e.name, e.programs, e.walDir, e.maxWAL = "opengauss", os.Getenv("GAUSSHOME"), "pg_xlog", 512<<20
 		e.access, e.ssl = "host all all 10.77.0.0/24 sha256, host replication dba 10.77.0.0/24 sha256", "sslmode=disable"
-		e.parameters = "shared_buffers: 64MB, cstore_buffers: 16MB, wal_keep_segments: 4, checkpoint_segments: 4"
+		e.parameters = gaussParameters + ", wal_keep_segments: 4, checkpoint_segments: 4"
 		e.schema, e.churn, e.recycle = workload(c.Path("tablespace/cold"), "pg_switch_xlog()")
-		e.schema = append(e.schema, "CREATE TABLESPACE near RELATIVE LOCATION 'near'", "ALTER TABLE acked SET TABLESPACE near")
 		e.churn = append(slices.Repeat(e.churn, 2), "SELECT pg_switch_xlog()") // each WAL segment is 16 MiB
 		if e.programs == "" {
 			// The simulated server has no tablespaces and never removes WAL.

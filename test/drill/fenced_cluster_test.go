@@ -70,7 +70,7 @@ func newFencedCluster(t *testing.T, r *run, size int) *fencedCluster {
 // realEngine returns the engine that the flags select.
 func (c *fencedCluster) realEngine() engine {
 	e := engine{name: "opengauss", programs: os.Getenv("GAUSSHOME"), schema: []string{rowsTable}, tables: []string{"acked"}}
-	e.parameters = "shared_buffers: 64MB, cstore_buffers: 16MB"
+	e.parameters = gaussParameters
 	switch {
 	case *engineFlag == "postgres":
 		e.name, e.programs = "postgresql", c.postgresPrograms()

@@ -234,6 +234,9 @@ func (c *cluster) compareMembers() {
 		}
 		c.Must(c.WithTimeout(func(ctx context.Context) error { return c.app.db.Check(ctx, c.primary().server(), standbys...) }))
 	}
+	if c.app.gauss != nil {
+		c.checkGaussTables(c.app.gauss)
+	}
 	c.checkTables()
 }
 

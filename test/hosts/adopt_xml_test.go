@@ -7,7 +7,6 @@ package hosts
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -27,15 +26,12 @@ const installationXML = `<ROOT><CLUSTER><PARAM name="clusterName" value="orders"
 // TestAdoptionFromXML follows docs/opengauss/opengauss-adopt.md on real servers, without editing a file. The
 // adopted cluster then survives a switchover and the loss of its primary.
 func TestAdoptionFromXML(t *testing.T) {
+	fixture.OnOpenGauss(t, newMigration, (*migration).adoptFromXML)
+}
+
+func (m *migration) adoptFromXML() {
 	const page = "opengauss/opengauss-adopt.md"
-	home := os.Getenv("GAUSSHOME")
-	if home == "" {
-		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
-	}
-	m := newMigration(t, "omm")
-	if m == nil {
-		return
-	}
+	home := fixture.GaussHome(m)
 	first := m.Hosts[0]
 	m.installAsOM()
 	m.WriteFile(m.Path("cluster.xml"), fmt.Sprintf(installationXML, home, first.Data, m.Hosts[1].Data, m.Hosts[2].Data), 0o644)
@@ -53,18 +49,19 @@ func TestAdoptionFromXML(t *testing.T) {
 		m.execute(strings.Replace(fixture.Step(m, page, "gausskit init"), "/opt/software", m.Dir, 1), h)
 	}
 	m.execute(fixture.Step(m, page, "gausskit member --check"), m.Hosts...)
+	m.CreateTables()
 	m.AwaitOutput(first, 0, "synchronous set is recorded", "take-over", "om", "--dry-run")
 	m.execute(fixture.Step(m, page, "gausskit take-over"), first)
 	m.holds("count(*) = 2 FROM pg_stat_replication WHERE sync_state = 'Quorum'")
 	app.Verify("the take-over")
 	if n := app.Outages.Load(); n > 0 || m.files("postmaster.pid") != servers {
-		t.Errorf("the take-over restarted a server, or writes failed: %d times, want never", n)
+		m.Errorf("the take-over restarted a server, or writes failed: %d times, want never", n)
 	}
 	m.InSession(cfg, func(conn *pgx.Conn) error {
 		var names string
-		err := conn.QueryRow(t.Context(), "SHOW synchronous_standby_names").Scan(&names)
+		err := conn.QueryRow(m.Context(), "SHOW synchronous_standby_names").Scan(&names)
 		if err == nil && !strings.HasPrefix(names, "ANY 1") {
-			t.Errorf("synchronous_standby_names = %q after the take-over, want ANY 1", names)
+			m.Errorf("synchronous_standby_names = %q after the take-over, want ANY 1", names)
 		}
 		return err
 	})
@@ -72,6 +69,7 @@ func TestAdoptionFromXML(t *testing.T) {
 	next := m.Hosts[1]
 	m.AwaitOutput(first, 0, "", "switchover", next.Name, "--yes")
 	app.Verify("a switchover")
+	m.ChangeTables()
 	m.AwaitOutput(next, 0, "", "switchover", first.Name, "--dry-run")
 	m.PowerOff(next)
 	app.Verify("the loss of the primary")

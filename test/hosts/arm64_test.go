@@ -44,7 +44,7 @@ func TestArm64Member(t *testing.T) {
 		}
 		t.Setenv("GAUSSKIT_TEST_ARM64", program)
 	}
-	n := newNewcomer(t, "postgres")
+	n := newNewcomer(t, fixture.PostgreSQL)
 	if n == nil {
 		return
 	}

@@ -75,6 +75,9 @@ func (n *newcomer) loseEverything() {
 	for _, h := range n.Hosts {
 		n.enter(h, "rm -r /var/lib/gausskit/*")
 	}
+	if n.IsOpenGauss() {
+		n.FormatVolumes(n.Hosts...)
+	}
 }
 
 // fingerprint returns a value that changes when a file in a directory changes.
@@ -105,7 +108,7 @@ func (n *newcomer) installPgBackRest() {
 // the source's member files, including its archive settings.
 func TestRestoreWithPgBackRest(t *testing.T) {
 	fixture.Programs(t, "pgbackrest")
-	n := newNewcomer(t, "postgres")
+	n := newNewcomer(t, fixture.PostgreSQL)
 	if n == nil {
 		return
 	}
@@ -166,48 +169,44 @@ func TestRestoreWithPgBackRest(t *testing.T) {
 
 // TestRestoreFromABaseBackup runs the examples for pg_basebackup and gs_basebackup in docs/operate/backup.md.
 func TestRestoreFromABaseBackup(t *testing.T) {
-	for _, c := range []struct{ engine, account, tool, wal string }{{"postgresql", "postgres", "pg_basebackup", "wal"}, {"opengauss", "omm", "gs_basebackup", "xlog"}} {
-		t.Run(c.engine, func(t *testing.T) {
-			if _, err := os.Stat(filepath.Join(os.Getenv("GAUSSHOME"), "bin", c.tool)); err != nil && c.engine == "opengauss" {
-				t.Skip("GAUSSHOME is not set to an installation with gs_basebackup")
-			}
-			n := newNewcomer(t, c.account)
-			if n == nil {
-				return
-			}
-			first := n.Hosts[0]
-			n.oldNew = []string{"pg_switch_wal", "pg_switch_" + c.wal}
-			n.writeFiles(" --engine " + c.engine)
-			n.enter(first, "install -d -o "+c.account+" /mnt/backup /mnt/backup/wal")
-			n.addKeys(n.example(backupManual, c.tool))
-			n.Boot(n.Hosts...)
-			n.healthy(n.Hosts...)
-			n.enter(n.awaitFullRedundancy(), "gausskit backup")
-			n.enter(first, "gausskit switchover")
-			n.query("CREATE TABLE steps AS SELECT 1 AS n")
-			n.enter(n.awaitFullRedundancy(), n.example(backupManual, "pg_create_restore_point"))
-			n.query("INSERT INTO steps VALUES (2)")
-			n.archiveAll(c.wal)
-			n.loseEverything()
-			source := n.fingerprint("/mnt/backup")
+	fixture.EachEngine(t, newNewcomer, (*newcomer).restoreBaseBackup)
+}
 
-			for _, h := range n.Hosts {
-				n.enter(h, "echo Another_password_16 > /etc/gausskit/secrets/replication-password")
-			}
-			n.addKeys(n.example(backupManual, "walCommand"))
-			n.Boot(n.Hosts...)
-			n.hasSteps("1")
-			n.AwaitOutput(first, 0, "", "switchover", "--yes")
-			n.query("INSERT INTO steps VALUES (3); SELECT pg_switch_wal()")
-			n.PowerOff(n.Hosts...)
-			n.Boot(n.Hosts...) // setup.restore is still in the files
-			n.hasSteps("1 3")
-			for _, h := range n.Hosts {
-				n.sees(h, "gausskit sql 'SHOW archive_mode'", "off")
-			}
-			if n.sees(first, "gausskit status", "restored from a backup"); n.fingerprint("/mnt/backup") != source {
-				t.Error("the restored cluster has changed the source's archive")
-			}
-		})
+func (n *newcomer) restoreBaseBackup() {
+	first := n.Hosts[0]
+	n.oldNew = []string{"pg_switch_wal", "pg_switch_" + n.Engine.WAL()}
+	n.writeFiles("")
+	n.enter(first, "install -d -o "+n.Engine.User()+" /mnt/backup /mnt/backup/wal")
+	n.addKeys(n.example(backupManual, fixture.ForEngine(n.Engine, "pg_basebackup", "gs_basebackup")))
+	n.start()
+	n.healthy(n.Hosts...)
+	n.enter(n.awaitFullRedundancy(), "gausskit backup")
+	n.enter(first, "gausskit switchover")
+	restored := n.ChangeTables()
+	n.query("CREATE TABLE steps AS SELECT 1 AS n")
+	n.enter(n.awaitFullRedundancy(), n.example(backupManual, "pg_create_restore_point"))
+	n.query("INSERT INTO steps VALUES (2)")
+	n.ChangeTables()
+	n.archiveAll(n.Engine.WAL())
+	n.loseEverything()
+	source := n.fingerprint("/mnt/backup")
+
+	for _, h := range n.Hosts {
+		n.enter(h, "echo Another_password_16 > /etc/gausskit/secrets/replication-password")
+	}
+	n.addKeys(n.example(backupManual, "walCommand"))
+	n.Boot(n.Hosts...)
+	n.hasSteps("1")
+	n.ExpectTables(restored)
+	n.AwaitOutput(first, 0, "", "switchover", "--yes")
+	n.query("INSERT INTO steps VALUES (3); SELECT pg_switch_wal()")
+	n.PowerOff(n.Hosts...)
+	n.Boot(n.Hosts...) // setup.restore is still in the files
+	n.hasSteps("1 3")
+	for _, h := range n.Hosts {
+		n.sees(h, "gausskit sql 'SHOW archive_mode'", "off")
+	}
+	if n.sees(first, "gausskit status", "restored from a backup"); n.fingerprint("/mnt/backup") != source {
+		n.Error("the restored cluster has changed the source's archive")
 	}
 }

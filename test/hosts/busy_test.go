@@ -114,7 +114,7 @@ func startBusyCluster(t *testing.T, scale int, keys string) *lab {
 		})
 	}
 	l.loadPgbench(scale)
-	l.startMembers(false, "setup:\n", keys+"setup:\n")
+	l.startMembers("setup:\n", keys+"setup:\n")
 	return l
 }
 

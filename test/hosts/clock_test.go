@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/network/certificate"
 	"github.com/gausskit/gausskit/internal/testinfra/fakeclock"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // simulateClock gives the managers that start on a host from now on a clock of their own.
@@ -32,7 +33,7 @@ func (l *lab) simulateClock(on *host) *fakeclock.Clock {
 // TestPrimaryBootsWithAWrongClock starts a host at a date at which its certificate is due, and a pause has ended.
 func TestPrimaryBootsWithAWrongClock(t *testing.T) {
 	const day = 24 * time.Hour
-	n := newNewcomer(t, "postgres")
+	n := newNewcomer(t, fixture.PostgreSQL)
 	if n == nil {
 		return
 	}

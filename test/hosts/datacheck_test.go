@@ -157,31 +157,3 @@ func TestUpgradeAndRestoreAreChecked(t *testing.T) {
 	l.AwaitOutput(h, 7, "public.items", "status", "--check")
 	l.Until("the end of a restore that replayed no record", func() bool { return l.clusterStatus(h).Backups.Restored.LSN != 0 })
 }
-
-// TestReinitFromAShortFile cuts a table of the primary between two pages, which only a comparison shows.
-func TestReinitFromAShortFile(t *testing.T) {
-	l := newLab(t)
-	if l == nil {
-		return
-	}
-	l.create()
-	primary := l.awaitFullRedundancy()
-	l.onSocket(primary, "CREATE TABLE items WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 20000) n")
-	file := l.onSocket(primary, "SELECT pg_relation_filepath('items')")
-	l.verify("the table was created")
-	l.Expect(primary, 0, "the cluster is stopped", "stop", "-y")
-	l.Must(os.Truncate(filepath.Join(primary.Data, file), 50*8192))
-	l.AwaitOutput(primary, 0, primary.Name+" is the primary", "start", "-y")
-	l.replicating(l.Hosts...)
-
-	standbys := l.Others(primary)
-	l.Expect(primary, 4, "was not replaced", "reinit", standbys[0].Name, "--force", "-y") // the plan could not show the damage
-	l.AwaitOutput(primary, 7, "public.items", "status", "--check")
-	l.AwaitOutput(primary, 3, "only intact copy", "reinit", standbys[1].Name, "-y")
-	l.wholeAmong(l.Hosts)
-	for _, h := range standbys {
-		if rows := l.onSocket(h, "SELECT count(*) FROM items"); rows != "20000" {
-			t.Errorf("%s has %s rows, want 20000", h.Name, rows)
-		}
-	}
-}

@@ -17,7 +17,7 @@
 //
 // # Long versions
 //
-// All need root. With GAUSSHOME, the outages and upgrades include openGauss. -pgbouncer selects that
+// All need root. With GAUSSHOME, they include openGauss. -pgbouncer selects that
 // program.
 //
 // The outages that applications see beside Patroni, on a small database and on a busy one, and the cost

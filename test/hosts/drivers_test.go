@@ -24,6 +24,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -46,8 +47,8 @@ type drivers struct {
 }
 
 // newDrivers starts the members, and creates the clients' table.
-func newDrivers(l *lab, openGauss bool) drivers {
-	l.startMembers(openGauss)
+func newDrivers(l *lab) drivers {
+	l.startMembers()
 	l.Exec(l.connConfig(l.settled().Address()), "CREATE TABLE seen AS SELECT 0 AS n")
 	return drivers{l, map[string]*atomic.Value{}}
 }
@@ -139,42 +140,39 @@ func (d drivers) awaitWriters() (primary *host) {
 }
 
 func TestConnectionStringRecipes(t *testing.T) {
+	t.Setenv("PGPASSWORD", appPassword)
+	fixture.EachEngine(t, newLabOn, func(l *lab) {
+		start := fixture.ForEngine(l.Engine, startPostgresDrivers, startOpenGaussDrivers)
+		start(l).loseThePrimary()
+	})
+}
+
+func startPostgresDrivers(l *lab) drivers {
 	const jar = "/usr/share/java/postgresql.jar"
 	if _, err := os.Stat(jar); err != nil {
-		longtest.Missing(t, "JDBC driver: %v", err)
+		longtest.Missing(l, "JDBC driver: %v", err)
 	}
-	l := recipeLab(t, "psql", "java", "javac")
-	if l == nil {
-		return
-	}
-	d := newDrivers(l, false)
+	fixture.Programs(l, "psql", "java", "javac")
+	d := newDrivers(l)
 	for driver, begin := range map[string]string{"libpq": "host=", "jdbc": "jdbc:"} {
 		shown := strings.ReplaceAll(l.recipe(begin), "10.0.0.", "10.77.0.")
 		if got := d.dsn(driver); got != shown {
-			t.Errorf("the string for %s is %s, but the manual shows %s", driver, got, shown)
+			l.Errorf("the string for %s is %s, but the manual shows %s", driver, got, shown)
 		}
 	}
 	d.startProgram("psql", "sh", "-c", shellClient, "psql", d.dsn("libpq"), writeAndNameServer)
 	d.startJDBC(jar)
 	d.startPgx(pgx.ParseConfig)
-	d.loseThePrimary()
+	return d
 }
 
-func TestConnectionStringsOnOpenGauss(t *testing.T) {
-	home := os.Getenv("GAUSSHOME")
-	if home == "" {
-		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
-	}
-	l := recipeLab(t)
-	if l == nil {
-		return
-	}
-	d := newDrivers(l, true)
+func startOpenGaussDrivers(l *lab) drivers {
+	d, home := newDrivers(l), fixture.GaussHome(l)
 	d.startProgram("gsql", "env", "LD_LIBRARY_PATH="+filepath.Join(home, "lib"),
 		"sh", "-c", shellClient, filepath.Join(home, "bin", "gsql"), d.dsn("libpq")+" password='"+appPassword+"'", writeAndNameServer)
 	if jar := os.Getenv("GAUSSKIT_OPENGAUSS_JDBC"); jar != "" {
 		d.startJDBC(jar)
 	}
 	d.startPgx(gausspgx.ParseConfig)
-	d.loseThePrimary()
+	return d
 }

@@ -38,6 +38,16 @@ func newLab(t *testing.T) *lab {
 	return newLabOf(t, 3)
 }
 
+// newLabOn is like newLab, with any engine.
+func newLabOn(t *testing.T, e fixture.Engine) *lab {
+	t.Helper()
+	l := newLab(t)
+	if l != nil {
+		l.Use(e)
+	}
+	return l
+}
+
 func newLabOf(t *testing.T, count int) *lab {
 	t.Helper()
 	l := newHostsOf(t, count, gausskit{})
@@ -124,12 +134,10 @@ func (l *lab) verify(after string) {
 
 // create starts the documented three-member cluster, with patientSettings, and the application.
 func (l *lab) create(oldNew ...string) {
-	oldNew = append([]string{"settings:\n", patientSettings}, oldNew...)
-	for _, h := range l.Hosts {
-		l.write(h, l.memberFile(), oldNew...)
-	}
+	l.writeMembers(append([]string{"settings:\n", patientSettings}, oldNew...)...)
 	l.Boot(l.Hosts...)
 	l.replicating(l.Hosts...)
+	l.CreateTables()
 	l.startWriter(l.Hosts...)
 }
 
@@ -142,6 +150,11 @@ func runs(pid int) bool {
 // onSocket runs statements as the superuser on a host's server, and returns the last value.
 func (l *lab) onSocket(h *host, statements string) (value string) {
 	l.Helper()
+	if l.IsOpenGauss() { // only its own user can connect without a password
+		out, err := l.SQL(h)("orders", statements)
+		l.Must(err)
+		return out[strings.LastIndex(out, "\n")+1:]
+	}
 	conn, err := pgx.Connect(l.Context(), "user=postgres dbname=orders host="+filepath.Join(h.Dir, "data.run"))
 	l.Must(err)
 	defer conn.Close(l.Context())

@@ -7,11 +7,11 @@ package hosts
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -21,15 +21,11 @@ import (
 // TestOldMajorityReturnsAfterARecovery boots two lost hosts while the survivor is down, so that they
 // form the old store again and acknowledge writes. The earlier forced failover must not discard those.
 func TestOldMajorityReturnsAfterARecovery(t *testing.T) {
-	l := newLab(t)
-	if l == nil {
-		return
-	}
-	for _, h := range l.Hosts {
-		l.write(h, l.memberFile())
-	}
-	l.Boot(l.Hosts...)
-	l.healthy(l.Hosts...)
+	fixture.EachEngine(t, newLabOn, (*lab).returnOldMajority)
+}
+
+func (l *lab) returnOldMajority() {
+	l.startMembers()
 	all := l.connTo(l.Hosts...)
 	l.conn = all
 	l.Table(l.conn, table)
@@ -46,6 +42,7 @@ func TestOldMajorityReturnsAfterARecovery(t *testing.T) {
 	l.Boot(lost...)
 	l.conn = l.connTo(lost...)
 	late := l.insert(1000, 30)
+	l.ChangeTables()
 	chosen := l.primaryAmong(lost)
 
 	l.Boot(survivor)
@@ -57,16 +54,16 @@ func TestOldMajorityReturnsAfterARecovery(t *testing.T) {
 }
 
 // TestForcedFailoverDuringAPartition cuts the primary and one standby off from the store and the third member.
-// It uses openGauss if GAUSSHOME is set.
 func TestForcedFailoverDuringAPartition(t *testing.T) {
-	l := newLab(t)
-	if l == nil {
-		return
-	}
+	fixture.EachEngine(t, newLabOn, (*lab).forceFailoverInPartition)
+}
+
+func (l *lab) forceFailoverInPartition() {
 	l.StartEtcd("etcd", "10.77.0.254:2379")
-	l.writeMembers(os.Getenv("GAUSSHOME") != "", l.storeLine(), `store: {endpoints: "10.77.0.254:2379"}`)
+	l.writeMembers(l.storeLine(), `store: {endpoints: "10.77.0.254:2379"}`)
 	l.Boot(l.Hosts...)
 	l.replicating(l.Hosts...)
+	l.CreateTables()
 	former, all := l.primary(), l.connTo(l.Hosts...)
 	l.conn = l.connTo(former)
 	l.Table(l.conn, table)

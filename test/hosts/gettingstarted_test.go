@@ -26,18 +26,19 @@ type newcomer struct {
 	oldNew []string // replacements for the example values in the manual
 }
 
-// newNewcomer prepares hosts whose members run as the given user. Like newLab, it may return nil.
-func newNewcomer(t *testing.T, account string) *newcomer {
-	return newNewcomerOf(t, 3, account)
+// newNewcomer prepares hosts whose members run as the engine's user. Like newLab, it may return nil.
+func newNewcomer(t *testing.T, e fixture.Engine) *newcomer {
+	return newNewcomerOf(t, 3, e)
 }
 
-func newNewcomerOf(t *testing.T, hosts int, account string) *newcomer {
+func newNewcomerOf(t *testing.T, hosts int, e fixture.Engine) *newcomer {
 	l := newLabOf(t, hosts)
 	if l == nil {
 		return nil
 	}
+	l.Use(e)
 	l.Launch = func(h *host) *exec.Cmd {
-		return h.Command(l.Context(), "setpriv", "--reuid", account, "--regid", account, "--init-groups", l.Program, "member", "-c", h.File)
+		return h.Command(l.Context(), "setpriv", "--reuid", e.User(), "--regid", e.User(), "--init-groups", l.Program, "member", "-c", h.File)
 	}
 	for _, h := range l.Hosts {
 		h.File, h.Data = h.Dir+"/etc/member.yaml", h.Dir+"/lib/data"
@@ -110,6 +111,9 @@ const firstPage = "start/getting-started.md"
 
 // writeFiles runs gausskit init on all hosts, with additional options.
 func (n *newcomer) writeFiles(options string) {
+	if n.IsOpenGauss() {
+		options = " --engine opengauss --timing careful" + options // its servers, copies and backups share one machine
+	}
 	n.rootCert = n.localize(n.Hosts[0], clusterCA)
 	for i, h := range n.Hosts {
 		n.sees(h, strings.TrimSpace(n.example(firstPage, "gausskit init"))+options, "for member "+h.Name)
@@ -119,32 +123,57 @@ func (n *newcomer) writeFiles(options string) {
 	}
 }
 
-// TestGettingStarted runs the commands of docs/start/getting-started.md that set up and use three hosts.
-// No row, token or password may appear on their network.
-func TestGettingStarted(t *testing.T) {
-	n := newNewcomer(t, "postgres")
-	if n == nil {
-		return
-	}
-	wire := hostlab.Capture(t)
+// start starts the members, and creates the untidy tables.
+func (n *newcomer) start() {
+	n.Helper()
+	n.Boot(n.Hosts...)
+	n.awaitFullRedundancy()
+	n.CreateTables()
+}
+
+// TestGettingStarted runs the manual's commands that set up and use three hosts. No row, token or password may appear on
+// their network, apart from the limit that the manual states: openGauss copies a member without TLS.
+func TestGettingStarted(t *testing.T) { fixture.EachEngine(t, newNewcomer, (*newcomer).getStarted) }
+
+// createPostgres runs the steps of docs/start/getting-started.md.
+func (n *newcomer) createPostgres() {
 	n.writeFiles("")
 	for _, h := range n.Hosts {
 		if out := n.enter(h, n.example(firstPage, "--check")); strings.Contains(out, "note:") || strings.Contains(out, "warning:") {
-			t.Errorf("the check of a new file reports %q, want no note or warning", out)
+			n.Errorf("the check of a new file reports %q, want no note or warning", out)
 		}
 	}
 	n.healthy(n.Hosts...)
+}
+
+// usePostgresPrograms connects with psql and pg_dump.
+func (n *newcomer) usePostgresPrograms(standby *host) {
+	n.sees(standby, n.example(firstPage, "PGPASSWORD"), "42")
+	n.sees(n.awaitFullRedundancy(), n.example(firstPage, "pg_dump"), "CREATE TABLE public.items")
+	n.sees(standby, `psql "$(gausskit dsn --local --uri)" -Atc 'SELECT pg_is_in_recovery()::text'`, "true")
+	n.sees(standby, `! psql -w "$(gausskit dsn -U app -d orders) sslmode=disable"`, "no pg_hba.conf entry")
+}
+
+func (n *newcomer) getStarted() {
+	wire := hostlab.Capture(n.T)
+	if n.IsOpenGauss() {
+		n.createOpenGauss()
+		n.CreateTables()
+		n.readable(wire, "copy")
+	} else {
+		n.createPostgres()
+	}
 	h := n.standby()
 	n.sees(h, n.example(firstPage, "gausskit status"), "primary")
-	n.sees(h, n.example(firstPage, "CREATE TABLE"), "PostgreSQL")
-	n.sees(h, n.example(firstPage, "PGPASSWORD"), "42")
-	n.sees(n.awaitFullRedundancy(), n.example(firstPage, "pg_dump"), "CREATE TABLE public.items")
-	n.sees(h, `psql "$(gausskit dsn --local --uri)" -Atc 'SELECT pg_is_in_recovery()::text'`, "true")
+	n.sees(h, n.example(firstPage, "CREATE TABLE"), fixture.ForEngine(n.Engine, "PostgreSQL", "openGauss"))
+	if !n.IsOpenGauss() {
+		n.usePostgresPrograms(h)
+	}
 	n.sees(h, "echo 'SELECT 6 * 9' | gausskit sql", "54")
-	n.Expect(h, 1, "read-only", "sql", "CREATE TABLE t ()")
+	n.Expect(h, 1, "read-only", "sql", "CREATE TABLE t (n int)")
+	n.Expect(h, 1, "division by zero", "sql", "SELECT 1 / 0; SELECT 1")
 
 	n.sees(h, "gausskit dsn", "sslmode=verify-full sslrootcert=")
-	n.sees(h, `! psql -w "$(gausskit dsn -U app -d orders) sslmode=disable"`, "no pg_hba.conf entry")
 	n.useSecrets("https", h)
 	n.request(http.MethodPatch, "https://"+h.Addr+":8008/api/v1/clusters/orders/settings", "monitor-token", http.StatusForbidden)
 	n.metrics(h)
@@ -157,7 +186,10 @@ func TestGettingStarted(t *testing.T) {
 	n.AwaitOutput(h, 0, "failover", "history")
 	n.AwaitOutput(h, 0, "INSERT", "sql", "-U", "app", "-d", "orders", "INSERT INTO items VALUES (43)")
 	n.sees(h, lines[2], "switchover")
-	n.sees(h, n.example(firstPage, "PGPASSWORD"), "43")
+	n.Expect(h, 0, "(2 rows)", "sql", "-U", "app", "-d", "orders", "SELECT * FROM items")
+	if !n.IsOpenGauss() {
+		n.sees(h, n.example(firstPage, "PGPASSWORD"), "43")
+	}
 	n.useSecrets("https", h)
 	n.readable(wire)
 }

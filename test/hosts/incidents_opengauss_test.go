@@ -23,16 +23,14 @@ import (
 // TestOpenGaussReportsAndRepairs checks on one cluster of real servers that the command reports what clients
 // see, and repairs what it promises to. The application's database has compatibility D.
 func TestOpenGaussReportsAndRepairs(t *testing.T) {
-	if os.Getenv("GAUSSHOME") == "" {
-		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
-	}
-	l := newLab(t)
-	if l == nil {
-		return
-	}
+	fixture.OnOpenGauss(t, newLabOn, (*lab).reportAndRepair)
+}
+
+func (l *lab) reportAndRepair() {
 	l.Must(os.Mkdir(l.Path("wal"), 0o777))
 	l.Must(os.Chmod(l.Path("wal"), 0o777))
-	l.startMembers(true, "access: [", `listen: "*", parameters: {archive_mode: on, archive_dest: `+l.Path("wal")+"}, access: [",
+	l.Tables.Database = "postgres" // the statements are for the default compatibility
+	l.startMembers("access: [", `listen: "*", parameters: {archive_mode: on, archive_dest: `+l.Path("wal")+"}, access: [",
 		"owner: app}", "owner: app, compatibility: D}")
 	l.Expect(l.primary(), 0, "is D", "sql", "SELECT 'is ' || datcompatibility FROM pg_database WHERE datname = 'orders'")
 	l.startProxy()

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 var (
@@ -29,7 +30,7 @@ func TestJourney(t *testing.T) {
 		t.Skip("maintains a cluster installed from the Debian package; needs the flag -deb")
 	}
 	r := findReleases(t)
-	n := newNewcomer(t, "postgres")
+	n := newNewcomer(t, fixture.PostgreSQL)
 	if n == nil {
 		return
 	}

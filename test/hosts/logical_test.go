@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -166,11 +167,11 @@ func TestLogicalSlotOfOpenGauss(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(os.Getenv("GAUSSHOME"), "lib/postgresql/mppdb_decoding.so")); err != nil {
 		t.Skip("GAUSSHOME has no server with the mppdb_decoding plugin")
 	}
-	l := newLab(t)
-	if l == nil {
-		return
-	}
-	l.startMembers(true, "{name: app, ", "{name: app, options: [login, superuser, replication], ")
+	fixture.OnOpenGauss(t, newLabOn, (*lab).keepLogicalSlot)
+}
+
+func (l *lab) keepLogicalSlot() {
+	l.startMembers("{name: app, ", "{name: app, options: [login, superuser, replication], ")
 	l.runBlock(logicalPage, "gausskit edit-config -p enable_slot_log")
 	old := l.awaitFullRedundancy()
 	next := l.Others(old)[0]

@@ -15,6 +15,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -22,14 +23,11 @@ import (
 // OM and CM: it starts the servers with gs_ctl, and locks each standby to the primary as CM does.
 // One standby keeps its application_name, and the other is named after its host.
 func TestMigrationFromCM(t *testing.T) {
-	home := os.Getenv("GAUSSHOME")
-	if home == "" {
-		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
-	}
-	m := newMigration(t, "omm")
-	if m == nil {
-		return
-	}
+	fixture.OnOpenGauss(t, newMigration, (*migration).migrateFromCM)
+}
+
+func (m *migration) migrateFromCM() {
+	home := fixture.GaussHome(m)
 	primary, renamed := m.Hosts[0], m.Hosts[2]
 	primary.Name, m.Hosts[1].Name, renamed.Name = "dn_6001", "dn_6002", "db3.example.com"
 	m.installAsOM()
@@ -45,10 +43,11 @@ func TestMigrationFromCM(t *testing.T) {
 	before := m.files("postgresql.conf", "pg_hba.conf", "postmaster.pid")
 	m.execute("gausskit member --check\nsystemctl enable --now gausskit-member", m.Hosts...)
 	m.roles(managerPort)
+	m.CreateTables()
 	m.AwaitOutput(primary, 0, "synchronous set is recorded", "take-over", "cm", "--dry-run")
 	m.execute("gausskit status\ngausskit history --shadow", primary)
 	if m.files("postgresql.conf", "pg_hba.conf", "postmaster.pid") != before {
-		t.Error("a manager in shadow mode changed its server")
+		m.Error("a manager in shadow mode changed its server")
 	}
 
 	app.Gaps.Mark()
@@ -57,22 +56,22 @@ func TestMigrationFromCM(t *testing.T) {
 	m.AwaitOutput(primary, 0, "", "switchover", renamed.Name, "--dry-run")
 	app.Verify("the take-over")
 	gap, writes := app.Blocked()
-	t.Logf("RESULT take-over: %d writes, at most %v apart", writes, gap.Round(time.Millisecond))
+	m.Logf("RESULT take-over: %d writes, at most %v apart", writes, gap.Round(time.Millisecond))
 	if n := app.Outages.Load(); n > 0 {
-		t.Errorf("writes failed %d times, want never", n)
+		m.Errorf("writes failed %d times, want never", n)
 	}
 	for _, h := range m.Hosts[:2] {
 		if pid, err := os.ReadFile(filepath.Join(h.Data, "postmaster.pid")); err != nil || !strings.Contains(before, string(pid)) {
-			t.Errorf("the server of %s was restarted: %v", h.Name, err)
+			m.Errorf("the server of %s was restarted: %v", h.Name, err)
 		}
 	}
 
 	m.execute("gausskit switchover --yes "+renamed.Name, primary)
 	m.InSession(m.serverOf(renamed), func(conn *pgx.Conn) error {
 		var newest int64
-		err := conn.QueryRow(t.Context(), "SELECT max(n) FROM by_cm").Scan(&newest)
+		err := conn.QueryRow(m.Context(), "SELECT max(n) FROM by_cm").Scan(&newest)
 		if err == nil && newest < app.Newest() {
-			t.Errorf("the new primary has rows up to %d, but %d was acknowledged", newest, app.Newest())
+			m.Errorf("the new primary has rows up to %d, but %d was acknowledged", newest, app.Newest())
 		}
 		return err
 	})
@@ -99,7 +98,7 @@ func (m *migration) installAsOM() {
 // configureAsOM writes a server's configuration.
 func (m *migration) configureAsOM(i int, h *host) {
 	settings := fmt.Sprintf("\nport = 5432\nlisten_addresses = '%s'\nunix_socket_directory = '%s'\napplication_name = 'dn_600%d'\n", h.Addr, h.Dir, i+1) +
-		"wal_level = hot_standby\nhot_standby = on\nsynchronous_commit = on\nshared_buffers = 32MB\ncstore_buffers = 16MB\n"
+		"wal_level = hot_standby\nhot_standby = on\nsynchronous_commit = on\nshared_buffers = 32MB\ncstore_buffers = 16MB\n" + untidy.GaussParameter + " = on\n"
 	var standbys []string
 	for j, other := range m.Hosts {
 		if other != h {

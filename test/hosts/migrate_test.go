@@ -36,7 +36,6 @@ const exitRefusedCode = 3
 // migration runs the commands of docs/deploy/migrate-patroni.md. host.Dir takes the place of the directories in /etc.
 type migration struct {
 	*lab
-	osUser     string
 	storeFlags string                     // flags that select the store in the conversion
 	daemons    map[*host]*fixture.Process // Patroni
 }
@@ -48,7 +47,7 @@ func (m *migration) step(begin string) string {
 // shell returns a command that runs on a host as the database's user.
 func (m *migration) shell(h *host, line string) *exec.Cmd {
 	line = strings.NewReplacer("/etc/patroni", h.Dir, "/etc/gausskit", h.Dir, "gausskit ", m.Program+" ").Replace(line)
-	cmd := h.Command(m.Context(), "setpriv", "--reuid="+m.osUser, "--regid=65534", "--clear-groups", "sh", "-c", "exec "+line)
+	cmd := h.Command(m.Context(), "setpriv", "--reuid="+m.Engine.User(), "--regid=65534", "--clear-groups", "sh", "-c", "exec "+line)
 	cmd.Dir, cmd.Env = h.Dir, append(os.Environ(), "HOME="+h.Dir, "LC_ALL=C.UTF-8", "GAUSSKIT_CONFIG="+h.File)
 	return cmd
 }
@@ -203,17 +202,17 @@ func (m *migration) answersLikePatroni(h *host, path string) {
 	}
 }
 
-func newMigration(t *testing.T, osUser string) *migration {
-	l := newLab(t)
+func newMigration(t *testing.T, e fixture.Engine) *migration {
+	l := newLabOn(t, e)
 	if l == nil {
 		return nil
 	}
 	l.startEtcdOn(l.Hosts[0], l.Hosts[:1])
 	for _, h := range l.Hosts {
 		h.File = filepath.Join(h.Dir, "member.yaml")
-		l.Must(exec.Command("chown", osUser, h.Dir).Run())
+		l.Must(exec.Command("chown", e.User(), h.Dir).Run())
 	}
-	m := &migration{lab: l, osUser: osUser, daemons: map[*host]*fixture.Process{}}
+	m := &migration{lab: l, daemons: map[*host]*fixture.Process{}}
 	l.Launch = func(h *host) *exec.Cmd { return m.shell(h, "gausskit member") }
 	return m
 }
@@ -244,7 +243,7 @@ func TestMigrationFromPatroni(t *testing.T) {
 		{name: "strict", options: "synchronous_mode_strict: true", store: " --peers pg1.example.com=10.77.0.1,pg2.example.com=10.77.0.2,pg3.example.com=10.77.0.3"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			m := newMigration(t, "postgres")
+			m := newMigration(t, fixture.PostgreSQL)
 			if m == nil {
 				return
 			}
@@ -276,7 +275,7 @@ func TestMigrationFromPatroni(t *testing.T) {
 func TestMigrationFromConfigDir(t *testing.T) {
 	longtest.Timed(t)
 	fixture.Programs(t, "patroni")
-	m := newMigration(t, "postgres")
+	m := newMigration(t, fixture.PostgreSQL)
 	if m == nil {
 		return
 	}
@@ -285,7 +284,7 @@ func TestMigrationFromConfigDir(t *testing.T) {
 		text := fmt.Sprintf("data_directory = '%[1]s/data'\nhba_file = '%[1]s/etc/pg_hba.conf'\nident_file = '%[1]s/etc/pg_ident.conf'\ninclude_dir = 'conf.d'\n", h.Dir)
 		m.WriteFile(filepath.Join(h.Dir, "etc", "postgresql.conf"), text, 0o644)
 		m.WriteFile(filepath.Join(h.Dir, "etc", "conf.d", "site.conf"), "work_mem = 7MB\n", 0o644)
-		m.Must(exec.Command("chown", "-R", m.osUser, filepath.Join(h.Dir, "etc")).Run())
+		m.Must(exec.Command("chown", "-R", m.Engine.User(), filepath.Join(h.Dir, "etc")).Run())
 	}
 	m.startPatroni("", "  pgpass:", "  config_dir: $HOME/etc\n  pgpass:")
 	move := func(h *host) {

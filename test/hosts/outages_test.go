@@ -107,14 +107,16 @@ func TestOutages(t *testing.T) {
 		{"opengauss", "  restartLimit: -1ns\n", "host server switchover"},
 	} {
 		t.Run(setup.name, func(t *testing.T) {
-			if setup.name == "opengauss" && os.Getenv("GAUSSHOME") == "" {
-				t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
+			engine := fixture.PostgreSQL
+			if setup.name == "opengauss" {
+				fixture.GaussHome(t)
+				engine = fixture.OpenGauss
 			}
-			l := newLab(t)
+			l := newLabOn(t, engine)
 			if l == nil {
 				return
 			}
-			l.writeMembers(setup.name == "opengauss", "settings:\n", "settings:\n"+setup.settings)
+			l.writeMembers("settings:\n", "settings:\n"+setup.settings)
 			if *encrypted {
 				l.addTLS()
 			}
@@ -124,7 +126,7 @@ func TestOutages(t *testing.T) {
 			pool := l.startApplication("pool", proxyAddress, l.openPool())
 			apps := []*fixture.Writer{pool, l.startApplication("proxy", proxyAddress, nil), l.startApplication("haproxy", l.balance(), nil)}
 			l.measure(setup.name, setup.events, apps...)
-			if setup.name == "opengauss" {
+			if l.IsOpenGauss() {
 				l.measureWithArchive(apps)
 			}
 			if n := pool.Outages.Load(); n != 0 {
@@ -163,18 +165,19 @@ func (l *lab) measureWithArchive(apps []*fixture.Writer) {
 	l.measure("opengauss, archive_mode in the member file", "switchover", apps...)
 }
 
-// startMembers starts the cluster described in the documentation. The string replacements in oldNew
-// are applied to its member files.
-func (l *lab) startMembers(openGauss bool, oldNew ...string) {
-	l.writeMembers(openGauss, oldNew...)
+// startMembers starts the cluster described in the documentation, with the untidy tables. The string
+// replacements in oldNew are applied to its member files.
+func (l *lab) startMembers(oldNew ...string) {
+	l.writeMembers(oldNew...)
 	l.Boot(l.Hosts...)
 	l.healthy(l.Hosts...)
+	l.CreateTables()
 }
 
-func (l *lab) writeMembers(openGauss bool, oldNew ...string) {
+func (l *lab) writeMembers(oldNew ...string) {
 	for _, h := range l.Hosts {
 		edits := slices.Clone(oldNew)
-		if openGauss {
+		if l.IsOpenGauss() {
 			edits = append(edits, "server: {", "engine: opengauss\nserver: {programs: "+os.Getenv("GAUSSHOME")+", ",
 				"all all samenet scram-sha-256", "orders app 10.77.0.254/32 sha256", "replication: {", "replication: {peers: "+fixture.Peers(l.Others(h))+", ")
 		}

@@ -65,24 +65,19 @@ func (l *lab) expectSetting(name, want string) {
 	}
 }
 
-// TestClusterParameters adds mistakes and the special cases of docs/operate/parameters.md to that page's procedure. It uses
-// openGauss if GAUSSHOME is set.
+// TestClusterParameters adds mistakes and the special cases of docs/operate/parameters.md to that page's procedure.
 func TestClusterParameters(t *testing.T) {
-	l := newLab(t)
-	if l == nil {
-		return
-	}
-	openGauss := os.Getenv("GAUSSHOME") != ""
+	fixture.EachEngine(t, newLabOn, (*lab).changeParameters)
+}
+
+func (l *lab) changeParameters() {
 	change := fixture.ParameterChange{
-		Lab: l.Lab, Members: l.Hosts, Parameter: "shared_buffers", Value: "256MB", Method: "scram-sha-256", Run: l.succeed, Show: l.show,
+		Lab: l.Lab, Members: l.Hosts, Parameter: "shared_buffers", Value: "256MB", Method: l.Engine.PasswordMethod(), Run: l.succeed, Show: l.show,
 	}
-	if openGauss {
-		change.Method = "sha256"
-	}
-	l.startMembers(openGauss, "settings:\n", patientSettings)
+	l.startMembers("settings:\n", patientSettings)
 	app := l.startApplication("pool", l.primary().Addr+":5432", l.openPool())
 	edit := func(code int, text string, args ...string) {
-		t.Helper()
+		l.Helper()
 		l.Expect(l.primary(), code, text, append([]string{"edit-config", "--yes"}, args...)...)
 	}
 	edit(3, "not a parameter of", "-p", "shared_bufers=1GB")
@@ -95,7 +90,7 @@ func TestClusterParameters(t *testing.T) {
 	// The standbys must reconnect after each restart, although these rules reject everyone.
 	edit(0, "done", "--add-rule", "host all all 10.77.0.0/24 reject", "--add-rule", "host all all 0.0.0.0/0 reject")
 	change.WithRestart()
-	if openGauss {
+	if l.IsOpenGauss() {
 		edit(3, "would not start", "-p", "log_timezone=Mars/Base")
 		edit(4, "rolled back", "-p", "shared_buffers=200MB", "-p", "unix_socket_group=no_such_group", "--restart")
 	} else {
@@ -105,11 +100,11 @@ func TestClusterParameters(t *testing.T) {
 	l.expectSetting("shared_buffers", "256MB")
 	l.healthy(l.Hosts...)
 	app.Verify("the restarts")
-	if !openGauss {
+	if !l.IsOpenGauss() {
 		l.changeLimitsAndMembers(edit)
 	}
 	if out := change.Undo(); !strings.Contains(out, "slow reports") || !strings.Contains(out, "rolled back by") {
-		t.Fatal("the history is incomplete")
+		l.Fatal("the history is incomplete")
 	}
 	app.Verify("the undo")
 }

@@ -27,7 +27,7 @@ func TestPgBouncerSettings(t *testing.T) {
 	if l == nil {
 		return
 	}
-	l.startMembers(false, "settings:\n", "drainTimeout: 10s\nsettings:\n")
+	l.startMembers("settings:\n", "drainTimeout: 10s\nsettings:\n")
 	both := []*pooler{l.startSharingBouncer("a"), l.startSharingBouncer("b")}
 	p := both[0]
 	sockets := []string{"postgres://pgbouncer@127.0.0.1:6432", "host=" + p.socketDir + " --pgbouncer host=" + both[1].socketDir}

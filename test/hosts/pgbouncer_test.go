@@ -146,7 +146,7 @@ func TestPgBouncerRecipe(t *testing.T) {
 	if l == nil {
 		return
 	}
-	l.startMembers(false, "settings:\n", "drainTimeout: 6s\nsettings:\n")
+	l.startMembers("settings:\n", "drainTimeout: 6s\nsettings:\n")
 	faulty, sound := l.startPooler(0), l.startPooler(1)
 	affected, bystander := faulty.startWriter(), sound.startWriter()
 	verify := func(after string, spared ...*fixture.Writer) {

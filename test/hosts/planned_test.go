@@ -9,7 +9,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
 	"os/exec"
 	"regexp"
 	"strconv"
@@ -70,25 +69,35 @@ func (l *lab) startStrictClients(p *pooler) (clients []strictClient) {
 	if l.pgBouncerPrepares() {
 		mode, threshold = "prepared", "1"
 	}
-	url := "postgresql://app@" + p.address() + "/orders"
 	start := func(name string, command func(table string) []string) {
-		table := name + "_" + p.port
-		l.Exec(p.config(), "CREATE TABLE IF NOT EXISTS "+table+" (n int)")
+		table := p.createTable(name)
 		clients = append(clients, l.startStrictClient(table, command(table)))
 	}
 	for name, option := range map[string]string{"simple": "-Msimple", mode: "-M" + mode, "connecting": "-C"} {
-		start("pgbench_"+name, func(table string) []string {
-			l.WriteFile(l.Path(table), l.Replace(pgbenchScript, "TABLE", table), 0o600)
-			return []string{"pgbench", "-n", "-c2", "-j2", "-R8", "-T36000", option, "-f", l.Path(table), url}
-		})
+		clients = append(clients, l.startPgbench(p, name, option))
 	}
-	start("psycopg", func(table string) []string { return []string{python, "-c", psycopgClient, url, table, threshold} })
+	start("psycopg", func(table string) []string { return []string{python, "-c", psycopgClient, p.url(), table, threshold} })
 	start("jdbc", func(table string) []string {
 		source := l.Path(table + ".java")
 		l.WriteFile(source, hikariClient, 0o600)
 		return []string{"java", "-XX:TieredStopAtLevel=1", "-cp", javaLibraries, source, "jdbc:postgresql://" + p.address() + "/orders?prepareThreshold=" + threshold, table}
 	})
 	return clients
+}
+
+func (l *lab) startPgbench(p *pooler, name, option string) strictClient {
+	table := p.createTable("pgbench_" + name)
+	l.WriteFile(l.Path(table), l.Replace(pgbenchScript, "TABLE", table), 0o600)
+	return l.startStrictClient(table, []string{"pgbench", "-n", "-c2", "-j2", "-R8", "-T36000", option, "-f", l.Path(table), p.url()})
+}
+
+func (p *pooler) url() string { return "postgresql://app@" + p.address() + "/orders" }
+
+// createTable creates the table of one of the pooler's clients, and returns its name.
+func (p *pooler) createTable(client string) string {
+	table := client + "_" + p.port
+	p.lab.Exec(p.config(), "CREATE TABLE IF NOT EXISTS "+table+" (n int)")
+	return table
 }
 
 func (l *lab) startStrictClient(table string, args []string) strictClient {
@@ -169,44 +178,66 @@ func (l *lab) routineChange(i int) string {
 	return "scheduled switchover"
 }
 
-// TestPlannedChanges runs unmodified applications through two PgBouncers, during every kind of planned change.
+// TestPlannedChanges runs unmodified applications through PgBouncer, during every kind of planned change.
 func TestPlannedChanges(t *testing.T) {
-	fixture.Programs(t, *pgBouncerProgram, "java", "javac")
-	check := `ls "$@" && "$0" -c "import psycopg"`
-	if out, err := exec.Command("sh", append([]string{"-c", check, python}, strings.Split(javaLibraries, ":")...)...).CombinedOutput(); err != nil {
-		longtest.Missing(t, "HikariCP or psycopg 3: %s", out)
-	}
 	t.Setenv("PGPASSWORD", appPassword)
-	r, l := findReleases(t), newLab(t)
-	if l == nil {
-		return
-	}
-	// On a machine that other tests share, a transaction can take longer than the default.
-	l.writeMembers(false, "server: {", fmt.Sprintf("drainTimeout: 10s\nserver: {programs: %s, upgradePrograms: %s, ", r.older, r.newest))
-	l.addTLS()
-	l.Boot(l.Hosts...)
-	l.healthy(l.Hosts...)
-	first := l.startPooler(0)
-	clients := append(append(l.startStrictClients(first), l.startStrictClients(l.startPooler(1))...), l.startStrictPool())
-	rows := func(table string) int { return int(l.number(first.config(), "SELECT count(*) FROM "+table)) }
+	fixture.EachEngine(t, newLabOn, (*lab).makePlannedChanges)
+}
+
+func (l *lab) makePlannedChanges() {
+	fixture.Programs(l, *pgBouncerProgram)
+	pooler, clients, upgrades := fixture.ForEngine(l.Engine, l.startPooledPostgres, l.startPooledOpenGauss)()
+	clients = append(clients, l.startStrictPool())
+	rows := func(table string) int { return int(l.number(pooler.config(), "SELECT count(*) FROM "+table)) }
 	l.awaitCommits("the start", clients, rows)
 	for i, routine := 0, 0; i < *changes; i++ {
-		name := "major upgrade"
-		switch l.healthy(l.Hosts...); i {
-		case *changes / 3:
-			name = "minor upgrade"
-			l.upgradeTo(r.older, r.installed)
-		case *changes - 1:
-			l.Expect(l.Hosts[0], 0, "", l.documented(majorCommand)...)
-			l.runsRelease(r.newest, l.Hosts...)
-		default:
+		l.healthy(l.Hosts...)
+		name := "upgrade"
+		if upgrade, ok := upgrades[i]; ok {
+			upgrade()
+		} else {
 			name = l.routineChange(routine)
 			routine++
 		}
 		l.awaitCommits(name, clients, rows)
 		l.Note("%d: %s", i+1, name)
 	}
-	t.Logf("RESULT | %d changes | %d applications | %d transactions |", *changes, len(clients), l.checkCommits(clients, rows))
+	l.Logf("RESULT | %d changes | %d applications | %d transactions |", *changes, len(clients), l.checkCommits(clients, rows))
+}
+
+// patientDrain is for a machine that other tests share, where a transaction can take longer than the default.
+const patientDrain = "drainTimeout: 10s\n"
+
+// startPooledPostgres starts the cluster, and applications behind two poolers. It returns upgrades by their position
+// among the changes.
+func (l *lab) startPooledPostgres() (first *pooler, clients []strictClient, upgrades map[int]func()) {
+	fixture.Programs(l, "java", "javac")
+	check := `ls "$@" && "$0" -c "import psycopg"`
+	if out, err := exec.Command("sh", append([]string{"-c", check, python}, strings.Split(javaLibraries, ":")...)...).CombinedOutput(); err != nil {
+		longtest.Missing(l, "HikariCP or psycopg 3: %s", out)
+	}
+	r := findReleases(l.T)
+	l.writeMembers("server: {", patientDrain+fmt.Sprintf("server: {programs: %s, upgradePrograms: %s, ", r.older, r.newest))
+	l.addTLS()
+	l.Boot(l.Hosts...)
+	l.healthy(l.Hosts...)
+	first = l.startPooler(0)
+	return first, append(l.startStrictClients(first), l.startStrictClients(l.startPooler(1))...), map[int]func(){
+		*changes / 3: func() { l.upgradeTo(r.older, r.installed) },
+		*changes - 1: func() {
+			l.Expect(l.Hosts[0], 0, "", l.documented(majorCommand)...)
+			l.runsRelease(r.newest, l.Hosts...)
+		},
+	}
+}
+
+// startPooledOpenGauss is like startPooledPostgres, with one application. TestUpgradeOpenGaussCatalogs has the upgrades.
+func (l *lab) startPooledOpenGauss() (*pooler, []strictClient, map[int]func()) {
+	l.startMembers("access: [", "parameters: {password_encryption_type: 1}, access: [", "settings:\n", patientDrain+patientSettings)
+	p := l.startPooler(0)
+	clients := []strictClient{l.startPgbench(p, "simple", "-Msimple")}
+	l.changeWithLongTransaction(p)
+	return p, clients, nil
 }
 
 func (l *lab) upgradeTo(from, to string) {
@@ -217,34 +248,4 @@ func (l *lab) upgradeTo(from, to string) {
 	}
 	l.Expect(l.Hosts[0], 0, "switch over", l.documented(minorCommand)...)
 	l.runsRelease(to, l.Hosts...)
-}
-
-func TestPlannedChangesWithOpenGauss(t *testing.T) {
-	if os.Getenv("GAUSSHOME") == "" {
-		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
-	}
-	l := recipeLab(t, *pgBouncerProgram)
-	if l == nil {
-		return
-	}
-	l.writeMembers(true)
-	for _, h := range l.Hosts {
-		l.Configure(h, l.Replace(l.ReadFile(h.File), "server: {", "server: {parameters: {password_encryption_type: 1}, "))
-	}
-	l.Boot(l.Hosts...)
-	l.healthy(l.Hosts...)
-	l.Timeout = time.Minute
-	p := l.startPooler(0)
-	app, clients := p.startWriter(), []strictClient{l.startStrictPool()}
-	rows := func(table string) int { return int(l.number(p.config(), "SELECT count(*) FROM "+table)) }
-	l.changeWithLongTransaction(p)
-	for i := range 3 {
-		l.healthy(l.Hosts...)
-		name := l.routineChange(i)
-		l.awaitCommits(name, clients, rows)
-		app.Verify(name)
-	}
-	if l.checkCommits(clients, rows); app.Outages.Load() != 0 {
-		t.Errorf("%d errors through PgBouncer", app.Outages.Load())
-	}
 }

@@ -9,31 +9,35 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // TestRepositoryStatesWithProbackup leads an openGauss member through each alarm about its archive, and back.
 func TestRepositoryStatesWithProbackup(t *testing.T) {
-	probackupHome(t)
-	n := newNewcomer(t, "omm")
-	if n == nil {
-		return
-	}
+	fixture.OnOpenGauss(t, newNewcomer, (*newcomer).passRepositoryStates)
+}
+
+func (n *newcomer) passRepositoryStates() {
 	h := n.Hosts[0]
 	n.enter(h, "install -d -o omm /mnt/backup; gausskit init --engine opengauss --timing careful --cluster orders m1="+h.Addr)
 	for _, unused := range n.Others(h) {
 		n.Configure(unused, "{}\n") // addKeys edits every file
 	}
-	n.addKeys("backupRepository: {location: /mnt/backup, retention: 7d, verify: off}\nserver: {parameters: {archive_timeout: 6}}")
 	n.Boot(h)
+	n.AwaitOutput(h, 0, "", "status", "--check")
+	n.CreateTables()
+	n.addKeys("backupRepository: {location: /mnt/backup, retention: 7d, verify: off}\nserver: {parameters: {archive_timeout: 6}}")
+	n.Signal(syscall.SIGHUP, h)
 	n.AwaitOutput(h, 0, "has all commits up to", "status", "--check")
 	inRepository := func(script, alarm string) {
-		t.Helper()
+		n.Helper()
 		n.enter(h, "cd /mnt/backup/orders; "+script)
 		n.Signal(syscall.SIGHUP, h) // the member then reads the repository
 		n.AwaitOutput(h, 7, alarm, "status", "--check")
 	}
 	recovers := func(flag string) {
-		t.Helper()
+		n.Helper()
 		n.Expect(h, 0, "backed up", "backup", flag)
 		n.enter(h, "gausskit sql 'INSERT INTO steps VALUES (1)'")
 		n.awaitRecoveryPoint()
@@ -53,7 +57,7 @@ func TestRepositoryStatesWithProbackup(t *testing.T) {
 	n.awaitBackups(4)
 	recovers("--drop-future")
 	if list := n.enter(h, "gausskit backup list"); strings.Contains(list, "2090") {
-		t.Errorf("the list still has the backup from the future:\n%s", list)
+		n.Errorf("the list still has the backup from the future:\n%s", list)
 	}
 	n.enter(h, "gausskit backup verify")
 }

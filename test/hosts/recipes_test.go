@@ -65,7 +65,7 @@ func TestVirtualAddressRecipe(t *testing.T) {
 	if l == nil {
 		return
 	}
-	l.startMembers(false, "server: {", strings.TrimSuffix(l.recipe("hooks: "), "}")+", ")
+	l.startMembers("server: {", strings.TrimSuffix(l.recipe("hooks: "), "}")+", ")
 	if !l.moveVirtualAddress() {
 		t.Error("two hosts had the address")
 	}
@@ -86,7 +86,7 @@ func TestVIPManagerRecipe(t *testing.T) {
 	if l == nil {
 		return
 	}
-	l.startMembers(false, "server: {", "publishPrimary: true\nserver: {listen: \"*\", ")
+	l.startMembers("server: {", "publishPrimary: true\nserver: {listen: \"*\", ")
 	for _, h := range l.Hosts {
 		file := filepath.Join(h.Dir, "vip-manager.yml")
 		text := strings.Replace(l.recipe("trigger-key: "), "m1", h.Name, 1) + fmt.Sprintf("\nip: %s\nnetmask: 24\ninterface: eth0\ndcs-endpoints: [\"https://%s:7379\"]\n"+
@@ -108,7 +108,7 @@ func TestThroughput(t *testing.T) {
 	if l == nil {
 		return
 	}
-	l.startMembers(false)
+	l.startMembers()
 	l.startProxy()
 	addresses := []string{proxyAddress, l.balance()}
 	pgbench := func(address string, args ...string) string {

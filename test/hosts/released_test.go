@@ -27,7 +27,7 @@ func (n *newcomer) install(program string) {
 // repository of a cluster. This version must use all of them, and the release must accept the result.
 func TestStoredDataOfTheNewestRelease(t *testing.T) {
 	fixture.Programs(t, "pgbackrest")
-	n := newNewcomer(t, "postgres")
+	n := newNewcomer(t, fixture.PostgreSQL)
 	if n == nil {
 		return
 	}

@@ -15,7 +15,7 @@ import (
 // TestBackupsInAnUntidyEnvironment takes backups despite a host's time zone, a damaged archive and the cluster's timeouts.
 func TestBackupsInAnUntidyEnvironment(t *testing.T) {
 	fixture.Programs(t, "pgbackrest")
-	n := newNewcomer(t, "postgres")
+	n := newNewcomer(t, fixture.PostgreSQL)
 	if n == nil {
 		return
 	}

@@ -8,8 +8,7 @@ package hosts
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
+	"os/exec"
 	"slices"
 	"strings"
 	"syscall"
@@ -106,7 +105,7 @@ func (n *newcomer) writeFilesWithBucket(s3 *s3test.Server, secretKey string) {
 func TestRestoreFromS3(t *testing.T) {
 	fixture.Programs(t, "pgbackrest")
 	s3test.Program(t)
-	n := newNewcomer(t, "postgres")
+	n := newNewcomer(t, fixture.PostgreSQL)
 	if n == nil {
 		return
 	}
@@ -158,7 +157,8 @@ func TestRestoreFromS3(t *testing.T) {
 
 // mountVolume mounts a file system of a fixed size until the test ends.
 func (n *newcomer) mountVolume(dir, owner, size string) {
-	n.enter(n.Hosts[0], "install -d -o "+owner+" "+dir+"; mount -t tmpfs -o mode=700,uid="+owner+",size="+size+" tmpfs "+dir)
+	n.MustRun(exec.Command("install", "-d", "-o", owner, dir))
+	n.MustRun(exec.Command("mount", "-t", "tmpfs", "-o", "mode=700,uid="+owner+",size="+size, "tmpfs", dir)) // a host may have private mounts
 	n.Cleanup(func() { n.Must(syscall.Unmount(dir, syscall.MNT_DETACH)) })
 }
 
@@ -166,7 +166,7 @@ func (n *newcomer) mountVolume(dir, owner, size string) {
 // primary's volume holds. It then creates an empty database in the cluster's place.
 func TestFullRepositoryAndAbsentStandbyBlockNoCommit(t *testing.T) {
 	fixture.Programs(t, "pgbackrest")
-	n := newNewcomer(t, "postgres")
+	n := newNewcomer(t, fixture.PostgreSQL)
 	if n == nil {
 		return
 	}
@@ -219,50 +219,58 @@ func TestFullRepositoryAndAbsentStandbyBlockNoCommit(t *testing.T) {
 	}
 }
 
-// TestRepositoryWithProbackup adds a repository to a running openGauss cluster, and restores the cluster from it.
-func TestRepositoryWithProbackup(t *testing.T) {
-	probackupHome(t)
-	n := newNewcomer(t, "omm")
-	if n == nil {
-		return
-	}
+// TestRestoreFromADirectory takes backups on two primaries, destroys everything but the repository, and restores the
+// cluster to a time.
+func TestRestoreFromADirectory(t *testing.T) {
+	fixture.EachEngine(t, newNewcomer, (*newcomer).restoreFromDirectory)
+}
+
+func (n *newcomer) restoreFromDirectory() {
 	first := n.Hosts[0]
-	n.writeFiles(" --engine opengauss --timing careful") // a backup and a verification share one machine with the servers
-	n.Boot(n.Hosts...)
-	n.query("CREATE TABLESPACE near RELATIVE LOCATION 'near'")
-	n.query("CREATE TABLE steps TABLESPACE near AS SELECT 1 AS n")
-	n.enter(first, "install -d -o omm /mnt/backup")
-	n.addKeys(n.example("opengauss/opengauss-backup.md", "backupRepository"))
-	n.Signal(syscall.SIGHUP, n.Hosts...)
+	n.startWithRepository("server: {parameters: {archive_timeout: 20}}")
 	n.AwaitOutput(first, 0, "\nverified", "status")
+	n.addKeys(withoutVerification)
+	n.Signal(syscall.SIGHUP, n.Hosts...)
+	n.ChangeTables()
+	if n.IsOpenGauss() {
+		n.recycleChangeTracking()
+	}
 	n.enter(first, "gausskit switchover")
+	n.ChangeTables()
+	count := len(n.awaitBackups(1).Backups)
 	n.WriteFile(n.Path("values"), "{parameters: {work_mem: 9MB}, access: []}", 0o644)
 	n.enter(first, "gausskit edit-config --server --yes --file "+n.Path("values"))
-	finished := n.awaitBackups(2).Backups[1].Finished
-	n.Until("the end of the backup", func() bool { return time.Now().After(finished) })
+	if backups := n.awaitEndOfBackups(count + 1).Backups; backups[count].Omitted != "" {
+		n.Errorf("the backups are %+v, want a complete last one", backups)
+	}
 	n.query("INSERT INTO steps VALUES (2)")
+	restored := n.ChangeTables()
 	target := n.query("SELECT now()")
 	n.query("INSERT INTO steps VALUES (3)")
-	n.awaitRecoveryPoint()                                                                                  // the restore needs no other switch of the WAL
-	n.enter(first, "cd /mnt/backup/orders; ls terms/*; test ! -e replaced; test $(ls terms/* | wc -l) = 2") // one for each primary
+	n.ChangeTables()
+	n.awaitRecoveryPoint() // the restore needs no other switch of the WAL
+	n.Expect(n.standby(), 0, "found no damage", "backup", "verify")
+	if n.IsOpenGauss() { // each primary has recorded its term
+		n.enter(first, "cd /mnt/backup/orders; ls terms/*; test ! -e replaced; test $(ls terms/* | wc -l) = 2")
+	}
+
 	n.loseEverything()
+	for _, h := range n.Hosts {
+		n.enter(h, "cd "+h.Dir+"; "+fixture.ForEngine(n.Engine, "rm -r space", "install -d -o omm -m 700 volume/far; mkdir -m 700 volume/far/lost+found"))
+	}
 	n.restoreToTime(target)
 	n.hasSteps("1 2")
+	n.ExpectTables(restored)
 	n.sees(first, "gausskit sql 'SHOW work_mem'", "9MB")
 	n.awaitBackups(1)
 	n.sees(first, "gausskit backup list", "incremental")
-
-	// All backups become older than the retention period, which then needs only the last one.
-	n.enter(n.awaitFullRedundancy(), `gausskit backup --full; cd /mnt/backup/orders; touch -d 2020-01-01 wal/*/*; sed -i "s/^end-time = '..../end-time = '2020/" backups/*/*/backup.control`)
-	oldest := n.enter(first, "ls /mnt/backup/orders/wal/*-*/* | head -n 1")
-	n.addKeys("backupRepository: {retention: 7d, verify: off}")
-	n.Signal(syscall.SIGHUP, n.Hosts...)
-	n.enter(first, `timeout 120 sh -c 'until [ $(ls /mnt/backup/orders/wal | wc -l) = 1 ]; do sleep 1; done'; test ! -e `+oldest)
-	if a := n.awaitBackups(1); len(a.Backups) != 1 {
-		t.Errorf("the backups after the expiry are %v, want only the last one", a.Backups)
+	n.AwaitOutput(first, 0, "is the primary", "switchover", "--yes")
+	n.CheckTables()
+	if n.IsOpenGauss() { // pgBackRest does these itself
+		n.expireBackups()
+		n.interruptBackups()
+		n.refuseIncompleteBackup()
 	}
-	n.enter(n.awaitFullRedundancy(), "gausskit backup verify")
-	n.interruptBackups()
 }
 
 // awaitRecoveryPoint waits until the status vouches for all commits so far.
@@ -270,32 +278,4 @@ func (n *newcomer) awaitRecoveryPoint() {
 	n.Helper()
 	now := time.Now().UnixNano()
 	n.Until("a later recovery point", func() bool { return n.clusterStatus(n.Hosts[0]).Backups.RecoveryPoint.Time > now })
-}
-
-// interruptBackups kills an exclusive backup of openGauss, and cuts the power of all hosts during the next one.
-func (n *newcomer) interruptBackups() {
-	n.healthy(n.Hosts...)
-	h := n.awaitFullRedundancy()
-	has := func(name string) bool {
-		_, err := os.Stat(h.Data + "/" + name)
-		return err == nil
-	}
-	begin := func() *fixture.Process {
-		n.Until("the end of the backup", func() bool { return !has("backup_label") })
-		p := n.Spawn(n.Command(h, "backup", "--full"), n.Path("backup.log"))
-		n.Until("the copy of the files", func() bool {
-			begun := has("backup_label")
-			copying, _ := filepath.Glob(n.Path("backup/orders/backups/*/*/page_header_map*"))
-			all, _ := filepath.Glob(n.Path("backup/orders/backups/*/*/backup.control"))
-			return begun && len(copying) > 0 && filepath.Dir(slices.Max(copying)) == filepath.Dir(slices.Max(all))
-		})
-		return p
-	}
-	begin().Kill()
-	begin()
-	n.PowerOff(n.Hosts...)
-	n.Boot(n.Hosts...)
-	n.hasSteps("1 2")
-	n.enter(n.awaitFullRedundancy(), "gausskit backup")
-	n.healthy(n.Hosts...)
 }

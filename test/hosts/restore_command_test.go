@@ -15,45 +15,60 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
 const restoreManual = "operate/point-in-time-recovery.md"
 
-// startWithRepository starts a cluster that has the table "steps" with the row 1, and a backup of it. With PostgreSQL,
-// the table is in a tablespace, which each host has under the same path.
-func startWithRepository(t *testing.T, engine, keys string) *newcomer {
-	account, options, where := "omm", " --engine opengauss --timing careful", ""
-	if engine == "postgresql" {
-		fixture.Programs(t, "pgbackrest")
-		account, options = "postgres", ""
+// withoutVerification leaves the processors to the test.
+const withoutVerification = "backupRepository: {verify: off}\n"
+
+// startWithRepository starts a cluster that has the table "steps" with the row 1, and a backup of it. It has a tablespace,
+// which each host has under the same path. The keys are added to the member files together with the repository.
+func (n *newcomer) startWithRepository(keys string) {
+	addRepository := func() {
+		n.enter(n.Hosts[0], "install -d -o "+n.Engine.User()+" /mnt/backup")
+		n.addKeys(n.example(gaussBackupManual, "backupRepository"))
+		n.addKeys(keys)
+	}
+	if n.IsOpenGauss() { // it needs no restart for a repository
+		n.Tables.Exhaustive = true
+		n.writeFiles("")
+		n.start()
+		n.query("CREATE TABLE steps AS SELECT 1 AS n")
+		n.addLostAndFound()
+		addRepository()
+		n.Signal(syscall.SIGHUP, n.Hosts...)
 	} else {
-		probackupHome(t)
-	}
-	n := newNewcomer(t, account)
-	if n == nil {
-		return nil
-	}
-	if engine == "postgresql" {
+		fixture.Programs(n, "pgbackrest")
 		n.WriteFile(n.Path("on-own-host"), fmt.Sprintf(onOwnHost, n.Dir, n.Program), 0o755)
 		n.Program = n.Path("on-own-host")
 		n.Launch = func(h *host) *exec.Cmd { return n.Command(h, "member") }
-	}
-	n.writeFiles(options)
-	n.enter(n.Hosts[0], "install -d -o "+account+" /mnt/backup")
-	n.addKeys("backupRepository: {location: /mnt/backup, retention: 14d, verify: off}\n" + keys)
-	n.Boot(n.Hosts...)
-	if engine == "postgresql" {
+		n.writeFiles("")
+		addRepository()
+		n.start()
 		n.query("CREATE TABLESPACE far LOCATION '" + n.Path("space/later") + "'")
-		where = " TABLESPACE far"
-	}
-	n.query("CREATE TABLE steps" + where + " AS SELECT 1 AS n")
-	if where != "" {
+		n.query("CREATE TABLE steps TABLESPACE far AS SELECT 1 AS n")
 		n.enter(n.awaitFullRedundancy(), "gausskit backup")
 	}
-	backups := n.awaitBackups(1).Backups
-	n.Until("the end of the backup", func() bool { return time.Now().After(backups[len(backups)-1].Finished) })
-	return n
+	n.awaitEndOfBackups(1)
+}
+
+// addLostAndFound makes openGauss's absolute tablespace look like a volume of its own.
+func (n *newcomer) addLostAndFound() {
+	n.CheckTables() // the standbys have created the directory
+	for _, h := range n.Hosts {
+		n.Must(os.Mkdir(h.Dir+"/volume/far/lost+found", 0o700))
+	}
+}
+
+// awaitEndOfBackups is like awaitBackups, and also waits until the present time is a valid target for the last backup.
+func (n *newcomer) awaitEndOfBackups(count int) member.BackupArchive {
+	n.Helper()
+	archive := n.awaitBackups(count)
+	n.Until("the end of the backup", func() bool { return time.Now().After(archive.Backups[len(archive.Backups)-1].Finished) })
+	return archive
 }
 
 // fromManual runs a command of the manual with --yes.
@@ -68,20 +83,18 @@ func (n *newcomer) setAside() []string {
 	return found
 }
 
-// TestRestoreCommand follows the manual on PostgreSQL, and kills the command and the managers on the way.
-func TestRestoreCommand(t *testing.T) { testRestoreCommand(t, "postgresql") }
+// TestRestoreCommand follows the manual, and kills the command and the managers on the way.
+func TestRestoreCommand(t *testing.T) {
+	fixture.EachEngine(t, newNewcomer, (*newcomer).restoreByCommand)
+}
 
-// TestRestoreCommandWithOpenGauss is like TestRestoreCommand.
-func TestRestoreCommandWithOpenGauss(t *testing.T) { testRestoreCommand(t, "opengauss") }
-
-func testRestoreCommand(t *testing.T, engine string) {
-	n := startWithRepository(t, engine, "")
-	if n == nil {
-		return
-	}
+func (n *newcomer) restoreByCommand() {
+	n.startWithRepository(withoutVerification)
+	restored := n.ChangeTables()
 	n.query("INSERT INTO steps VALUES (2)")
 	target := n.query("SELECT now()")
 	n.query("INSERT INTO steps VALUES (3)")
+	former := n.ChangeTables()
 	primary := n.awaitFullRedundancy()
 	standby, third := n.Others(primary)[0], n.Others(primary)[1]
 	n.enter(standby, "gausskit edit-config --yes --set maxLag=77MiB")
@@ -92,7 +105,7 @@ func testRestoreCommand(t *testing.T, engine string) {
 	n.Expect(standby, 0, primary.Name+" restores the backup", "restore", "--dry-run", "--to", target)
 	n.Expect(standby, 0, "no restore is recorded", "restore", "--status")
 	if found := n.setAside(); found != nil || n.awaitFullRedundancy() != primary {
-		t.Fatalf("the refused requests have changed the cluster, or set aside %q", found)
+		n.Fatalf("the refused requests have changed the cluster, or set aside %q", found)
 	}
 
 	command := n.Spawn(n.Command(standby, "restore", "--yes", "--to", target), n.Path("restore.log"))
@@ -107,9 +120,10 @@ func testRestoreCommand(t *testing.T, engine string) {
 	n.Kill(primary)
 	n.Start(primary)
 	if out := n.fromManual(third, "--to", "2026-12-31 14:10:37+00", target); !strings.Contains(out, "Continuing") || !strings.Contains(out, "restored up to") {
-		t.Fatal("the repeated command has not followed the first to its end")
+		n.Fatal("the repeated command has not followed the first to its end")
 	}
 	n.hasSteps("1 2")
+	n.ExpectTables(restored)
 	n.sees(standby, "gausskit show-config", "77")
 	n.query("INSERT INTO steps VALUES (4)")
 	n.awaitBackups(1)
@@ -117,18 +131,19 @@ func testRestoreCommand(t *testing.T, engine string) {
 
 	n.fromManual(standby, "--undo")
 	n.hasSteps("1 2 3")
+	n.ExpectTables(former)
 	if n.awaitFullRedundancy() != primary {
-		t.Error("the former database has another primary")
+		n.Error("the former database has another primary")
 	}
 	n.query("INSERT INTO steps VALUES (5)")
 	n.healthy(n.Hosts...)
-	if engine == "postgresql" { // it is fast enough for another restore
+	if !n.IsOpenGauss() { // it is fast enough for another restore
 		n.restoreWithout(primary)
 	}
 
 	n.fromManual(third, "--discard")
 	if found := n.setAside(); found != nil {
-		t.Errorf("the discard has left %q", found)
+		n.Errorf("the discard has left %q", found)
 	}
 	n.Expect(third, 3, "no former database", "restore", "--undo", "--yes")
 	n.hasSteps("1 2 3 5")
@@ -149,16 +164,16 @@ func (n *newcomer) restoreWithout(lost *host) {
 // confined, with a tablespace whose directory is missing, and inherits a limit that is below the default.
 func TestRestoreReadsTheEndOfATimeline(t *testing.T) {
 	t.Setenv("GAUSSKIT_CONFINE_COPY", "on")
-	n := startWithRepository(t, "postgresql", "server: {parameters: {archive_timeout: 0}}")
+	n := newNewcomer(t, fixture.PostgreSQL)
 	if n == nil {
 		return
 	}
+	n.startWithRepository(withoutVerification + "server: {parameters: {archive_timeout: 0}}")
 	first := n.Hosts[0]
 	n.WriteFile(n.Path("values"), "{parameters: {max_connections: 60}, access: []}", 0o644)
 	n.enter(first, "gausskit edit-config --server --restart --yes --file "+n.Path("values"))
 	n.enter(n.awaitFullRedundancy(), "gausskit backup")
-	backups := n.awaitBackups(1).Backups
-	n.Until("the end of the backup", func() bool { return time.Now().After(backups[len(backups)-1].Finished) })
+	n.awaitEndOfBackups(1)
 	n.query("INSERT INTO steps VALUES (2)")
 	target := n.query("SELECT now()")
 	segment := n.query("INSERT INTO steps VALUES (3); SELECT pg_walfile_name(pg_current_wal_lsn())")
@@ -192,25 +207,4 @@ func TestRestoreReadsTheEndOfATimeline(t *testing.T) {
 	if got := n.query("SHOW max_connections"); got != "60" || strings.Contains(n.enter(first, "gausskit status"), "restart pending") {
 		t.Errorf("the restored primary has max_connections %s or needs a restart, want 60", got)
 	}
-}
-
-// TestRestoreCommandHasEveryTablespace restores in place and undoes that, with every kind of table in both kinds of tablespace.
-func TestRestoreCommandHasEveryTablespace(t *testing.T) {
-	g := newGaussVolumes(t)
-	if g == nil {
-		return
-	}
-	g.createTables()
-	g.addKeys(g.Replace(g.example(gaussBackupManual, "backupRepository"), "14d", "14d, verify: off"))
-	g.Signal(syscall.SIGHUP, g.Hosts...)
-	backups := g.awaitBackups(1).Backups
-	g.Until("the end of the backup", func() bool { return time.Now().After(backups[len(backups)-1].Finished) })
-	restored := g.change(1)
-	target := g.query("SELECT now()")
-	former := g.change(2)
-	g.gausskit(g.standby(), true, "restored up to", "restore", "--yes", "--timeout="+g.Timeout.String(), "--to", target)
-	g.hasRows(restored)
-	g.gausskit(g.standby(), true, "", "restore", "--undo", "--yes", "--timeout="+g.Timeout.String())
-	g.hasRows(former)
-	g.healthy(g.Hosts...)
 }

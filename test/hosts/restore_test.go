@@ -32,7 +32,7 @@ func startWithBackup(t *testing.T, tool string) *newcomer {
 	if tool == "pgbackrest" {
 		fixture.Programs(t, tool)
 	}
-	n := newNewcomer(t, "postgres")
+	n := newNewcomer(t, fixture.PostgreSQL)
 	if n == nil {
 		return nil
 	}

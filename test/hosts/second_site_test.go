@@ -25,32 +25,24 @@ type sitePair struct {
 }
 
 func TestSecondSite(t *testing.T) {
-	s := newSitePair(t, 3, "postgres")
-	if s == nil {
-		return
-	}
-	s.createNorth("postgresql")
-	s.addSouth()
-	lost := s.switchAndLosePrimary()
-	s.Boot(lost)
-	s.replicating(s.south...)
-	s.enter(lost, s.example(secondSitePage, "gausskit sdr stop"))
-}
-
-func TestSecondSiteWithOpenGauss(t *testing.T) {
-	if os.Getenv("GAUSSHOME") == "" {
-		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
-	}
-	if s := newSitePair(t, 1, "omm"); s != nil {
-		s.createNorth("opengauss")
+	fixture.EachEngine(t, newSitePair, func(s *sitePair) {
+		s.createNorth()
 		s.addSouth()
-		s.switchAndLosePrimary()
-	}
+		lost := s.switchAndLosePrimary()
+		s.ChangeTables()
+		s.Boot(lost)
+		s.replicating(s.south...)
+		s.CheckTables()
+		s.enter(lost, s.example(secondSitePage, "gausskit sdr stop"))
+		s.PowerOff(s.north...) // it receives no further changes
+	})
 }
 
-// newSitePair returns the given number of hosts for north, and three for south. Like newLab, it may return nil.
-func newSitePair(t *testing.T, north int, account string) *sitePair {
-	n := newNewcomerOf(t, north+3, account)
+// newSitePair returns three hosts for each site, or only one for a north with openGauss, whose servers need more
+// processor time. Like newLab, it may return nil.
+func newSitePair(t *testing.T, e fixture.Engine) *sitePair {
+	north := fixture.ForEngine(e, 3, 1)
+	n := newNewcomerOf(t, north+3, e)
 	if n == nil {
 		return nil
 	}
@@ -74,8 +66,8 @@ func newSitePair(t *testing.T, north int, account string) *sitePair {
 }
 
 // createNorth starts the first site with TLS, and an application that knows the servers of both.
-func (s *sitePair) createNorth(engine string) {
-	create := "gausskit init --tls --timing careful --cluster north --engine " + engine
+func (s *sitePair) createNorth() {
+	create := "gausskit init --tls --timing careful --cluster north --engine " + s.Engine.String()
 	for _, h := range s.north {
 		create += " " + h.Name + "=" + h.Addr
 	}
@@ -89,6 +81,8 @@ func (s *sitePair) createNorth(engine string) {
 	}
 	s.Boot(s.north...)
 	s.AwaitOutput(first, 0, "", "status", "--check")
+	s.Tables.Database = "north"
+	s.CreateTables()
 	s.rootCert = s.localize(first, clusterCA)
 	s.conn = s.connTo(s.Hosts...)
 	s.conn.Database = "north"
@@ -126,6 +120,7 @@ func (s *sitePair) addSouth() {
 	for _, site := range [][]*host{s.north, s.south} {
 		s.AwaitOutput(site[0], 0, "", "status", "--check")
 	}
+	s.ChangeTables()
 	s.sees(s.north[0], "gausskit sdr query", "A failover would lose")
 }
 

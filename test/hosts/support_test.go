@@ -10,30 +10,21 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 func TestHostCheckAndBundle(t *testing.T) {
-	if n := newNewcomer(t, "postgres"); n != nil {
-		n.checkAndCollect("postgresql")
-	}
-}
-
-func TestHostCheckAndBundleWithOpenGauss(t *testing.T) {
-	if os.Getenv("GAUSSHOME") == "" {
-		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
-	}
-	if n := newNewcomer(t, "omm"); n != nil {
-		n.checkAndCollect("opengauss")
-	}
+	fixture.EachEngine(t, newNewcomer, (*newcomer).checkAndCollect)
 }
 
 // checkAndCollect runs one member that logs all statements, and copies them to the manager's log.
-func (n *newcomer) checkAndCollect(engine string) {
+func (n *newcomer) checkAndCollect() {
 	h := n.Hosts[0]
 	for _, unused := range n.Others(h) {
 		n.Configure(unused, "{}") // addKeys edits the files of all hosts
 	}
-	n.enter(h, "gausskit init --tls --cluster orders --engine "+engine+" m1="+h.Addr)
+	n.enter(h, "gausskit init --tls --cluster orders --engine "+n.Engine.String()+" m1="+h.Addr)
 	n.addKeys("server: {parameters: {log_statement: all}}\nlog: {server: true, file: /var/lib/gausskit/manager.log}")
 	quiet := func(when string) {
 		if out := n.enter(h, "gausskit member --check"); strings.Contains(out, "warning:") {

@@ -24,7 +24,7 @@ func newSecured(t *testing.T) *newcomer {
 	if !*encrypted {
 		t.Skip("combines TLS with another feature; needs the flag -tls")
 	}
-	return newNewcomer(t, "postgres")
+	return newNewcomer(t, fixture.PostgreSQL)
 }
 
 // TestSecuredLease changes the store's secret in lease mode, where the primary depends on the store. It then

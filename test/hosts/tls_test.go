@@ -97,45 +97,7 @@ func (n *newcomer) readable(capture func() []byte, want ...string) {
 	n.Logf("searched %d bytes of network traffic", len(frames))
 }
 
-func TestTurnOnTLS(t *testing.T) {
-	if n := newNewcomer(t, "postgres"); n != nil {
-		n.turnOnTLS("postgresql")
-	}
-}
-
-func TestTurnOnTLSWithOpenGauss(t *testing.T) {
-	if os.Getenv("GAUSSHOME") == "" {
-		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
-	}
-	if n := newNewcomer(t, "omm"); n != nil {
-		n.turnOnTLS("opengauss")
-	}
-}
-
-// TestOpenGaussEncryptsAllButCopies follows the manual to a cluster that survives a switchover and the loss of its primary.
-// It also shows the limit that the manual states: gs_ctl build never uses TLS.
-func TestOpenGaussEncryptsAllButCopies(t *testing.T) {
-	if os.Getenv("GAUSSHOME") == "" {
-		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
-	}
-	n := newNewcomer(t, "omm")
-	if n == nil {
-		return
-	}
-	wire := hostlab.Capture(t)
-	n.createOpenGauss()
-	n.readable(wire, "copy")
-	n.useSecrets("https", n.standby())
-	n.enter(n.Hosts[0], "gausskit switchover")
-	n.healthy(n.Hosts...)
-	survivor := n.standby()
-	n.useSecrets("https", survivor)
-	n.PowerOff(n.awaitFullRedundancy())
-	n.AwaitOutput(survivor, 0, "failover", "history")
-	n.useSecrets("https", survivor)
-	n.Expect(survivor, 0, "(6 rows)", "sql", "-d", "orders", "TABLE cards")
-	n.readable(wire)
-}
+func TestTurnOnTLS(t *testing.T) { fixture.EachEngine(t, newNewcomer, (*newcomer).turnOnTLS) }
 
 // createOpenGauss runs the steps of docs/opengauss/setup.md.
 func (n *newcomer) createOpenGauss() {
@@ -157,15 +119,16 @@ func (n *newcomer) createOpenGauss() {
 }
 
 // turnOnTLS follows the manual while an application writes, and compares the network traffic before and after.
-func (n *newcomer) turnOnTLS(engine string) {
+func (n *newcomer) turnOnTLS() {
 	first, wire := n.Hosts[0], hostlab.Capture(n.T)
-	n.writeFiles(" --tls=false --engine " + engine)
+	n.writeFiles(" --tls=false")
 	n.rootCert = ""
 	for _, h := range n.Hosts {
 		n.enter(h, "echo "+appPassword+" > /etc/gausskit/secrets/app-password")
 		n.sees(h, n.example(firstPage, "--check"), fixture.Example(n, securityPage, "note: tls"))
 	}
 	n.healthy(n.Hosts...)
+	n.CreateTables()
 	n.useSecrets("http", n.standby())
 	n.readable(wire, "query", "WAL", "copy", "admin-token", "app-password")
 	rows := table
@@ -179,25 +142,25 @@ func (n *newcomer) turnOnTLS(engine string) {
 	}
 	n.addKeys(n.Replace(fixture.Step(n, securityPage, "tls:"), "optional: true", "optional: false"))
 	n.Expect(first, 2, "first set tls.optional", "member", "--check")
-	n.restartWith(engine, "optional: false", "optional: true")
+	n.restartWith("optional: false", "optional: true")
 	n.rootCert = n.localize(first, clusterCA)
 	n.request(http.MethodGet, "http://"+first.Addr+":8008/metrics", "monitor-token", http.StatusOK)
 	n.metrics(first)
-	if engine == "opengauss" { // its restarts end the session, so the application needs the new string
+	if n.IsOpenGauss() { // its restarts end the session, so the application needs the new string
 		app.Verify("TLS was offered")
 		app.Stop()
 		rows = "encrypted"
 		app = n.StartWriter("the application", n.Table(n.connTo(n.Hosts...), rows), 50*time.Millisecond, time.Minute)
 	}
-	n.restartWith(engine, "optional: true", "optional: false", "host all app", "hostssl all app")
+	n.restartWith("optional: true", "optional: false", "host all app", "hostssl all app")
 	n.request(http.MethodGet, "http://"+first.Addr+":8008/metrics", "monitor-token", http.StatusForbidden)
-	if engine == "postgresql" {
+	if !n.IsOpenGauss() {
 		n.AwaitOutput(n.awaitFullRedundancy(), 0, "2 of 2", "sql", "SELECT sum(ssl::int) || ' of ' || count(*) FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)")
 	}
 	n.renewCertificates()
 	app.AwaitCommit()
 	gap, _ := app.Blocked()
-	if n.Logf("RESULT longest gap while TLS was turned on: %v", gap); engine == "postgresql" && app.Outages.Load() > 0 {
+	if n.Logf("RESULT longest gap while TLS was turned on: %v", gap); !n.IsOpenGauss() && app.Outages.Load() > 0 {
 		n.Errorf("the application had %d outages, want none", app.Outages.Load())
 	}
 	app.Stop()
@@ -213,7 +176,7 @@ func (n *newcomer) turnOnTLS(engine string) {
 }
 
 // restartWith edits the member files, and restarts one manager after the other.
-func (n *newcomer) restartWith(engine string, oldNew ...string) {
+func (n *newcomer) restartWith(oldNew ...string) {
 	for _, h := range n.Hosts {
 		n.WriteFile(h.File, n.Replace(n.ReadFile(h.File), oldNew...), 0o644)
 		if out := n.enter(h, "gausskit member --check"); strings.Contains(out, "warning:") {
@@ -221,11 +184,11 @@ func (n *newcomer) restartWith(engine string, oldNew ...string) {
 		}
 		n.Restart(h)
 		n.healthy(n.Hosts...)
-		if engine == "postgresql" {
+		if !n.IsOpenGauss() {
 			n.AwaitOutput(h, 0, " on", "sql", "SHOW ssl")
 		}
 	}
-	if engine == "opengauss" {
+	if n.IsOpenGauss() {
 		primary := n.awaitFullRedundancy()
 		standbys := n.Others(primary)
 		for _, command := range []string{fmt.Sprint("restart ", standbys[0], standbys[1]), "switchover", "restart " + primary.Name} {

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"flag"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"sync"
 	"testing"
@@ -96,24 +95,23 @@ func (b *bank) audit(l *lab) {
 	l.Logf("RESULT %d transfers done, %d failed, %d attempts repeated, %d outcomes resolved later", done, len(b.results)-done, b.repeated, late)
 }
 
-// TestTransfers injects random faults while eight clients transfer money with InTx. It uses openGauss
-// if GAUSSHOME is set.
+// TestTransfers injects random faults while eight clients transfer money with InTx.
 func TestTransfers(t *testing.T) {
-	l := newLab(t)
-	if l == nil {
-		return
-	}
-	l.startMembers(os.Getenv("GAUSSHOME") != "")
+	fixture.EachEngine(t, newLabOn, (*lab).transferDuringFaults)
+}
+
+func (l *lab) transferDuringFaults() {
+	l.startMembers()
 	l.startProxy()
 	witness := l.startApplication("proxy", proxyAddress, nil)
 	b := &bank{db: l.openPool(), results: map[int64]error{}}
-	l.Must(b.db.InTx(t.Context(), func(tx pgx.Tx) error {
-		_, err := tx.Exec(t.Context(), `CREATE TABLE accounts (id int PRIMARY KEY, balance int CHECK (balance >= 0));
+	l.Must(b.db.InTx(l.Context(), func(tx pgx.Tx) error {
+		_, err := tx.Exec(l.Context(), `CREATE TABLE accounts (id int PRIMARY KEY, balance int CHECK (balance >= 0));
 			CREATE TABLE journal (n bigint, payer int, payee int, amount int);
 			INSERT INTO accounts SELECT generate_series(1, $1::int) - 1, 1000`, pgx.QueryExecModeSimpleProtocol, accounts)
 		return err
 	}))
-	ctx, stop := context.WithTimeout(t.Context(), *duration)
+	ctx, stop := context.WithTimeout(l.Context(), *duration)
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	defer stop()
@@ -128,7 +126,7 @@ func TestTransfers(t *testing.T) {
 	faults = append(faults, event{text: "commits block, and then the primary's host loses power", do: loseBlockedPrimary})
 	chosen := cmp.Or(*seed, rand.Uint64N(1e9))
 	rng, injected := rand.New(rand.NewPCG(chosen, 0)), 0
-	for t.Logf("RESULT seed %d", chosen); ctx.Err() == nil; injected++ {
+	for l.Logf("RESULT seed %d", chosen); ctx.Err() == nil; injected++ {
 		e, primary := faults[rng.IntN(len(faults))], l.settled()
 		l.Note("%s: %s", primary.Name, e.text)
 		e.do(l, witness, primary)
@@ -136,11 +134,11 @@ func TestTransfers(t *testing.T) {
 	clients.Wait()
 	l.settled()
 	witness.Verify("the faults")
-	t.Logf("RESULT %d faults", injected)
+	l.Logf("RESULT %d faults", injected)
 	b.audit(l)
 	var standby bool
-	if err := b.db.Standbys().QueryRow(t.Context(), "SELECT pg_is_in_recovery()").Scan(&standby); !standby {
-		t.Errorf("the pool for reads does not reach a standby: %v", err)
+	if err := b.db.Standbys().QueryRow(l.Context(), "SELECT pg_is_in_recovery()").Scan(&standby); !standby {
+		l.Errorf("the pool for reads does not reach a standby: %v", err)
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 const gaussUpgradePage = "opengauss/upgrade.md"
@@ -32,7 +34,8 @@ func TestUpgradeOpenGaussCatalogs(t *testing.T) {
 	l.Timeout = 5 * time.Minute
 	l.Must(os.Setenv("GAUSSHOME", homes[0])) // the test has its own process
 	reference, fresh := l.upgradeByHand("reference", homes), l.upgradeByHand("fresh", homes[len(homes)-1:])
-	l.startMembers(true)
+	l.Use(fixture.OpenGauss)
+	l.startMembers()
 	l.startProxy()
 	sql := func(text, want string) {
 		l.Helper()

@@ -7,28 +7,25 @@ package hosts
 
 import (
 	"fmt"
-	"os"
 	"syscall"
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/host/diskspace"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // TestAbsentOpenGaussStandbyFillsNoDisk writes more WAL than the primary's volume holds, with the limit of earlier releases.
 func TestAbsentOpenGaussStandbyFillsNoDisk(t *testing.T) {
-	if os.Getenv("GAUSSHOME") == "" {
-		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
-	}
-	n := newNewcomer(t, "omm")
-	if n == nil {
-		return
-	}
-	n.writeFiles(" --engine opengauss")
+	fixture.OnOpenGauss(t, newNewcomer, (*newcomer).fillNoDisk)
+}
+
+func (n *newcomer) fillNoDisk() {
+	n.writeFiles("")
 	for _, h := range n.Hosts {
 		n.mountVolume(h.Data, "omm", "3g")
 	}
 	n.addKeys("server: {parameters: {max_size_for_xlog_prune: 8GB, wal_keep_segments: 2, checkpoint_segments: 2, wal_file_init_num: 1}}")
-	n.Boot(n.Hosts...)
+	n.start()
 	n.healthy(n.Hosts...)
 	primary := n.awaitFullRedundancy()
 	absent, volume := n.Others(primary)[1], diskspace.WAL(primary.Data)
@@ -41,7 +38,7 @@ func TestAbsentOpenGaussStandbyFillsNoDisk(t *testing.T) {
 	n.enter(primary, "mount -o remount,size=3g "+primary.Data)
 	n.AwaitOutput(primary, 0, "8GB", "sql", "SHOW max_size_for_xlog_prune")
 	if n.Start(absent); n.awaitFullRedundancy() != primary {
-		t.Error("the primary has changed")
+		n.Error("the primary has changed")
 	}
 	n.AwaitOutput(absent, 0, "(0 rows)", "sql", "TABLE t34")
 }

@@ -14,6 +14,7 @@ import (
 	"example.com/controlplane"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -27,7 +28,7 @@ func TestControlPlaneStreamingFailover(t *testing.T) {
 	}
 	s := &site{Lab: lab}
 	s.Program, s.store = os.Args[0], s.StartEtcd("etcd", "10.77.0.254:2379")
-	home := s.OpenGauss()
+	home := s.anyOpenGauss()
 	for _, h := range s.Hosts {
 		text := fmt.Sprintf(gaussConfiguration, h, h.Address(), h.Data, "10.77.0.254:2379", fixture.Peers(s.Others(h)), home)
 		s.Configure(h, s.Replace(text, "127.0.0.1/32", "10.77.0.0/24"))
@@ -36,6 +37,7 @@ func TestControlPlaneStreamingFailover(t *testing.T) {
 	s.Start(s.Hosts...)
 	s.primary(nil, 2)
 	controlplane.Failover(t, s.forScenario())
+	s.CheckTables()
 }
 
 func TestControlPlaneMinorityProcedure(t *testing.T) {
@@ -53,6 +55,7 @@ func TestControlPlaneMinorityProcedure(t *testing.T) {
 		}
 	}
 	controlplane.MinorityProcedure(t, c)
+	s.CheckTables()
 }
 
 func TestControlPlanePoolFailover(t *testing.T) {
@@ -62,19 +65,22 @@ func TestControlPlanePoolFailover(t *testing.T) {
 	}
 	p.Start(p.Hosts...)
 	p.createApplication(p.healthy())
+	p.Engine, p.Tables = fixture.OpenGauss, untidy.Gauss{Database: "orders", SharedStorage: true}
 	c := p.forScenario()
 	c.PowerOff = func(name ha.MemberID) { p.cutPower(p.host(name)) }
 	c.Boot = func(name ha.MemberID) { p.boot(p.host(name)) }
 	controlplane.Failover(t, c)
+	p.CheckTables()
 }
 
-// forScenario describes a running openGauss cluster whose members have hosts of their own.
+// forScenario describes a running openGauss cluster whose members have hosts of their own, and creates the untidy tables.
 func (s *site) forScenario() controlplane.Cluster {
 	s.Helper()
 	var err error
 	s.app, err = gausspgx.ParseConfig(fixture.AppURL("Of_the_app1", 1, s.Hosts...))
 	s.Must(err)
 	table := s.Table(s.app, "t")
+	s.CreateTables()
 	insert := func(ctx context.Context, row int64) error {
 		_, err := table.Insert(ctx, row)
 		return err

@@ -34,6 +34,7 @@ func newGroup(t *testing.T) *site {
 	}
 	s := &site{Lab: lab}
 	s.Build(*program)
+	s.Use(fixture.OpenGauss)
 	s.Explain = func() string {
 		status, _ := s.Gausskit(s.Hosts[0], "status")
 		return status
@@ -97,6 +98,7 @@ func TestRealDCFMinority(t *testing.T) {
 		return
 	}
 	survivor := s.Others(s.wholeGroup())[0]
+	s.CreateTables()
 	lost := s.Others(survivor)
 	var err error
 	s.app, err = gausspgx.ParseConfig(fixture.AppURL("Of_the_app1", 1, s.Hosts...))
@@ -113,12 +115,14 @@ func TestRealDCFMinority(t *testing.T) {
 	s.AwaitOutput(survivor, 0, survivor.Name, "run-mode", "minority", "--stopped", lost[0].Name+","+lost[1].Name, "--dry-run")
 	s.Expect(survivor, 0, "", "run-mode", "minority", "--stopped", lost[0].Name+","+lost[1].Name, "--reason", "rack 4 is lost", "-y")
 	w.Verify("the switch to minority mode")
+	s.ChangeTables()
 
 	s.Boot(lost...)
 	leader = s.wholeGroup()
 	w.Verify("the return to normal mode")
 	s.Expect(leader, 0, "", "switchover", s.Others(leader)[0].Name, "-y")
 	w.Verify("a switchover to a rebuilt member")
+	s.CheckTables()
 }
 
 // wholeGroup waits until "gausskit status --check" passes with a leader and two followers, and returns

@@ -37,13 +37,22 @@ settings: {durability: {k: 1, quorum: true}}
 http: {listen: off}
 `
 
+// anyOpenGauss returns the real installation, or builds the stand-in, which cannot have the untidy tables.
+func (s *site) anyOpenGauss() (home string) {
+	if fixture.HasOpenGauss() {
+		s.Build(*program)
+		s.Use(fixture.OpenGauss)
+	}
+	return s.OpenGauss()
+}
+
 // TestOpenGaussKeepsRowsThroughCrashReinitAndStop runs three openGauss members, with a role and a
 // database from the configuration file. The servers are real if GAUSSHOME is set, and simulated
 // otherwise. An application writes before and after the primary's server is killed. Then a standby is
 // copied again, and the whole cluster is stopped and started.
 func TestOpenGaussKeepsRowsThroughCrashReinitAndStop(t *testing.T) {
 	s := emptySite(t)
-	home := s.OpenGauss()
+	home := s.anyOpenGauss()
 	ports, err := freeport.Take(3, 1) // the following port is used for replication
 	s.Must(err)
 	for _, port := range ports {
@@ -60,9 +69,13 @@ func TestOpenGaussKeepsRowsThroughCrashReinitAndStop(t *testing.T) {
 	s.Must(err)
 	s.Exec(s.app, "CREATE TABLE t (row int PRIMARY KEY)")
 	s.Exec(s.app, "INSERT INTO t VALUES (1)")
+	s.CreateTables()
 	s.SignalServer(syscall.SIGKILL, first)
 	s.Exec(s.app, "INSERT INTO t VALUES (2)")
+	s.primary(nil, 2)
+	s.ChangeTables()
 	s.damageAndReinit()
 	s.stopAndStart()
 	s.hasRows(2)
+	s.CheckTables()
 }

@@ -71,7 +71,7 @@ type gaussTable struct {
 func (t gaussTable) String() string { return "untidy." + t.space + "_" + t.name }
 
 func (t gaussTable) definition() string {
-	persistence, partitions, local := "", "", ""
+	var persistence, partitions, local string
 	if t.unlogged {
 		persistence = "UNLOGGED"
 	}

@@ -6,35 +6,32 @@
 package hosts
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
-// TestOneOpenGaussMemberTakesWrites cuts the primary off from the other members, but not from its clients and
+// TestOneMemberTakesWrites cuts the primary off from the other members, but not from its clients and
 // their health checks. It also checks that an idle primary keeps passing /primary without the store.
-func TestOneOpenGaussMemberTakesWrites(t *testing.T) {
-	if os.Getenv("GAUSSHOME") == "" {
-		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
-	}
-	l := newLab(t)
-	if l == nil {
-		return
-	}
-	l.startMembers(true)
+func TestOneMemberTakesWrites(t *testing.T) {
+	fixture.EachEngine(t, newLabOn, (*lab).partitionThePrimary)
+}
+
+func (l *lab) partitionThePrimary() {
+	l.startMembers()
 	primary := l.settled()
 	l.cutStore("add")
-	for began := time.Now(); time.Since(began) < *away; testbed.Wait(t.Context(), l.Pause) {
+	for began := time.Now(); time.Since(began) < *away; testbed.Wait(l.Context(), l.Pause) {
 		if !l.says(primary, "/primary") {
-			t.Errorf("%s fails /primary after %v without the store", primary.Name, time.Since(began))
+			l.Errorf("%s fails /primary after %v without the store", primary.Name, time.Since(began))
 			break
 		}
 	}
 	if out, code := l.Gausskit(primary, "store", "status", "--check"); code == 0 {
-		t.Errorf("the store was not cut:\n%s", out)
+		l.Errorf("the store was not cut:\n%s", out)
 	}
 	l.cutStore("del")
 
@@ -45,6 +42,8 @@ func TestOneOpenGaussMemberTakesWrites(t *testing.T) {
 			l.partition(old, lost, "add")
 			l.watchHandOver(old, lost)
 			l.partition(old, lost, "del")
+			l.awaitFullRedundancy()
+			l.ChangeTables()
 			app.Verify("the partition")
 		}
 	}
