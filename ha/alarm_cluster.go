@@ -22,7 +22,7 @@ func (s *ClusterStatus) allAlarms() []Alarm {
 	}
 	s.writeAlarms(&l)
 	s.clusterAlarms(&l)
-	s.Group.alarms(&l)
+	s.Group.alarms(&l, s.awaitsFirstElection())
 	s.Backups.Failed.alarms(&l)
 	if s.Source != nil {
 		s.Source.alarms(&l)
@@ -114,9 +114,9 @@ func (s *ClusterStatus) stoppedAlarms(l *alarmList) {
 	}
 }
 
-func (g *GroupReport) alarms(l *alarmList) {
+func (g *GroupReport) alarms(l *alarmList, starting bool) {
 	switch {
-	case g == nil:
+	case g == nil, g.Minority == nil && starting:
 	case g.Minority == nil && !g.Majority:
 		l.add(AlarmMajorityLost,
 			"%s: the group has lost its majority; start the missing members, or let one member continue alone with gausskit run-mode", blockedText)

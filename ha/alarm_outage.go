@@ -287,6 +287,9 @@ func serverCause(running, restarting, unresponsive bool, problem string) string 
 
 // startingCause explains why a starting cluster has no primary yet.
 func (s *ClusterStatus) startingCause() string {
+	if s.Settings.Arbitration.databaseElects() {
+		return "; the cluster is starting" // any member may become the primary
+	}
 	if m := s.member(s.Reign.Holder); m == nil || !m.Alive {
 		return fmt.Sprintf("; the cluster is starting and waits for %s: start its manager, or run gausskit failover", s.Reign.Holder)
 	} else if oneOf(m.Status.Data, DataNone, DataBroken) {

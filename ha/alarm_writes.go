@@ -87,7 +87,7 @@ type commitMonitor struct {
 // check raises and clears the warnings that clients cannot commit.
 func (cm *commitMonitor) check() {
 	blocked, noPrimary := Warning{Code: AlarmWritesBlocked}, Warning{Code: AlarmNoPrimary}
-	if cm.state == StatePrimary || cm.state == StateLeading {
+	if cm.state == StatePrimary || (cm.state == StateLeading && !cm.c.Pause.Stopped) {
 		blocked = cm.checkCommits()
 	} else {
 		*cm.CommitMemory = CommitMemory{FailingSince: cm.FailingSince, Replicated: cm.Replicated || cm.in.View.Obs.Streaming}

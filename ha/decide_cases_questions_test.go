@@ -143,7 +143,7 @@ func caseQuestions() map[string]caseQuestion {
 		"release":                duty(func(d *decider, _ *situation) { grantArbiter{d}.release() }),
 		"recordReign":            duty(func(d *decider, _ *situation) { grantArbiter{d}.recordReign(false) }),
 		"standDown":              duty(func(d *decider, s *situation) { grantArbiter{d}.standDown(s.Reign) }),
-		"finishStart":            duty(func(d *decider, _ *situation) { grantArbiter{d}.finishStart() }),
+		"finishStart":            duty(func(d *decider, _ *situation) { grantArbiter{d}.finishStart(d.lock.revision) }),
 		"adopt":                  duty(func(d *decider, _ *situation) { grantArbiter{d}.adopt() }),
 		"becomeStandbyCluster":   duty(func(d *decider, s *situation) { grantArbiter{d}.becomeStandbyCluster(s.Reign) }),
 		"createStandbyCluster":   duty(func(d *decider, _ *situation) { d.createStandbyCluster() }),

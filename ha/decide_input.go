@@ -75,6 +75,8 @@ type Self struct {
 	CustomPolicy bool `json:"customPolicy,omitempty"` // Config.Policy is set
 
 	CanHalt bool `json:"canHalt,omitempty"` // the manager supports OrderStop; false in records from earlier releases
+	// CanHaltAnyMode extends CanHalt to DCF, shared storage and standby clusters.
+	CanHaltAnyMode bool `json:"canHaltAnyMode,omitempty"`
 
 	CanSave   bool     `json:"canSave,omitempty"`   // engine is a RecordSaver
 	Saved     *Cluster `json:"saved,omitempty"`     // the records most recently saved by an earlier run; never modified

@@ -52,7 +52,8 @@ const (
 	StateMinority
 	// StateHeld means that the server is kept stopped, because another member runs in minority mode
 	// or this member is not in the DCF group. The state ends when the member's data has been replaced
-	// by a copy, the minority request is cancelled, or the member has joined the group.
+	// by a copy, the minority request is cancelled, or the member has joined the group. All members of a
+	// DCF group are also in this state between an [OrderStop] and an [OrderStart].
 	StateHeld
 	// StateJoining means that the server is not on the member list of the shared storage
 	// (ArbitrationStorage). The manager ensures that the server is stopped, registers it, and starts it.

@@ -34,7 +34,8 @@ func (d *decider) status() MemberStatus {
 	}
 	st.QualifiedNames, st.CustomPolicy = s.CanQualify, s.CustomPolicy
 	st.ManagerVersion, st.EmbeddedStore = s.Version, s.EmbeddedStore
-	st.CanHalt, st.DataCheck = s.CanHalt, d.in.View.Obs.DataCheck
+	st.CanHalt, st.CanHaltAnyMode = s.CanHalt, s.CanHaltAnyMode
+	st.DataCheck = d.in.View.Obs.DataCheck
 	st.StoreVoters.Fences = d.in.View.StoreVoters.Fences
 	if d.state == StatePrimary { // a change of a standby's status would restart an election
 		st.StoreVoters = d.in.View.StoreVoters
@@ -182,7 +183,7 @@ func (d *decider) inTransition() bool {
 	case StateStandby:
 		return (d.lock.leader() != nil && !o.Streaming) || d.owesIndex()
 	case StateMinority, StateHeld, StateJoining:
-		return true
+		return !d.c.Pause.Stopped || !d.stopper.stopped
 	case StateMainStandby:
 		return (!o.Streaming && d.remote.attachTo().Address != "") || d.handover.requestID != ""
 	case StatePrimary:

@@ -44,6 +44,9 @@ func (sp *stopper) stop(orderly bool) {
 	}
 	if sp.c.Pause.Stopped && sp.mode == StopFast && sp.demotion.failure == FailureNone {
 		limit = clusterStopLimit
+		if sp.set.Arbitration.mayHangInStop(sp.c, sp.in.Self.Name) {
+			limit = sp.set.SwitchoverLimit
+		}
 	}
 	if sp.set.Arbitration.stopsSlowly(sp.c) && sp.mode == StopFast {
 		limit = max(limit, sp.set.PromoteLimit)
@@ -57,6 +60,8 @@ func (sp *stopper) stop(orderly bool) {
 	case sp.state == StateDemoting && f.Limit > sp.timeout() && (sp.lock.overdue() || !sp.lock.held()):
 		sp.mode = StopImmediate // stopping before the lease expires (R1) matters more than a clean shutdown
 		limit = sp.timeout()
+	case sp.delaysStart(f) && sp.reached(f.Begun.Add(sp.set.PromoteLimit)):
+		sp.mode = StopImmediate
 	case sp.now >= f.Begun.Add(2*f.Limit):
 		sp.mode = min(sp.mode+1, StopKill) // the previous stop never returned
 	default:
@@ -65,6 +70,12 @@ func (sp *stopper) stop(orderly bool) {
 	}
 	sp.order(Action{Kind: ActStop, Stop: sp.mode, Limit: limit})
 	sp.wakeAt(sp.now.Add(2 * limit))
+}
+
+// delaysStart reports whether a shutdown with the cluster is still in progress although the cluster should run again. Where the
+// database elects its primary, the other members may be waiting for this one.
+func (sp *stopper) delaysStart(f *Flight) bool {
+	return f.Limit == clusterStopLimit && sp.mode == StopFast && !sp.c.Pause.Stopped && sp.set.Arbitration.databaseElects()
 }
 
 // timeout returns the timeout of a stop. Settings that changed after the lease was created cannot

@@ -223,7 +223,7 @@ func (cd *candidacy) cause() string {
 	case cd.election.Loss.Kind != LossSafe:
 		return causeFailover
 	case cd.c.Pause.Starting && !cd.changeRequested():
-		return "cluster started"
+		return causeStarted
 	case cd.c.RequestRev != 0 && cd.c.Request.Cause != "" && r.To == cd.in.Self.Name:
 		return cd.c.Request.Cause
 	case cd.c.RequestRev != 0 && (r.To == cd.in.Self.Name || cd.c.Request.Kind == RequestFailover):

@@ -197,6 +197,9 @@ func (d databaseArbiter) considerGroupScheduled() {
 
 // status adds what a leader knows about the partner cluster and its clients.
 func (d databaseArbiter) status(st *MemberStatus) {
+	if d.c.Pause.Stopped && st.Running { // a server that does not respond is waiting for a reform, or shutting down
+		st.Problem, st.ProblemCode = d.problem, d.problemCode
+	}
 	if d.in.View.ObsKnown && d.state == StateLeading {
 		st.Source, st.HasClients = d.remote.partnerStatus(), d.in.View.HasClients
 		if d.drain.Until != 0 {

@@ -160,7 +160,8 @@ func (d sourceArbiter) learn() {
 func (d sourceArbiter) mainFree() bool {
 	ready := d.session.revision != 0 && d.session.recordsLoaded && !d.in.View.Closing && d.in.View.ObsKnown
 	suitable := d.in.Self.CanSeek && (!d.server.otherDatabase() || d.server.hasGivenUpData())
-	return ready && suitable && (d.c.GrantRev == 0 || d.ownFormerGrant())
+	free := d.c.GrantRev == 0 || d.ownFormerGrant()
+	return ready && suitable && free && !d.c.Pause.Stopped
 }
 
 // mainDue reports whether it is this member's turn to become the main standby. The best candidate
@@ -177,7 +178,7 @@ func (d sourceArbiter) mainDue() bool {
 		return true
 	}
 	rank := slices.Index(mainOrder(d.c), me)
-	if rank < 0 || (d.c.Paused() && r.Holder != me && !d.changeRequested()) {
+	if rank < 0 || (d.c.holdsRoles() && r.Holder != me && !d.changeRequested()) {
 		return false
 	}
 	return d.reached(s.FreeSince.Add(time.Duration(rank) * d.set.StoreLimit))
@@ -187,6 +188,9 @@ func (d sourceArbiter) mainDue() bool {
 // with the most WAL, because the others must wait for the main standby to catch up.
 func mainOrder(c *Cluster) []MemberID {
 	r, to := &c.Reign, c.Reign.To
+	if c.Pause.Starting {
+		to = cmp.Or(to, r.Holder)
+	}
 	if c.RequestRev != 0 && c.Request.Kind <= RequestFailover && c.Request.To != "" {
 		to = c.Request.To
 	}
@@ -415,6 +419,7 @@ func (d sourceArbiter) status(st *MemberStatus) {
 	if !d.in.View.ObsKnown {
 		return
 	}
+	d.addStopStatus(st)
 	d.addReplicationStatus(st)
 	if d.state == StateMainStandby {
 		st.Source = d.remote.sourceStatus()

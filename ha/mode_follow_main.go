@@ -43,12 +43,17 @@ func (d sourceArbiter) dutyMain() {
 		return
 	}
 	switch next := d.nextMain(); {
+	case d.c.Pause.Stopped: // it then stops like any standby, and is the first candidate at the start
+		d.giveMain("", false)
 	case d.in.View.Closing:
 		d.giveMain(next, false)
 	case next != "" && d.mainLost():
 		d.giveMain(next, true)
 	default:
 		d.considerMain(next)
+		if d.server.responds() {
+			d.finishStart(d.lock.revision)
+		}
 	}
 }
 

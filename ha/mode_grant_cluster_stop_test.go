@@ -23,6 +23,21 @@ func stoppingCluster() *ha.Input {
 }
 
 func TestStopAndStartPlans(t *testing.T) {
+	older := func(i int) func(*ha.Cluster) {
+		return func(c *ha.Cluster) { c.Members[i].Status.CanHaltAnyMode = false }
+	}
+	died := func(i int) func(*ha.Cluster) { return func(c *ha.Cluster) { dead(&c.Members[i]) } }
+	group := func(changes ...func(*ha.Cluster)) func(*ha.Cluster) {
+		return func(c *ha.Cluster) {
+			c.Settings.Arbitration = ha.ArbitrationDCF
+			for i := range c.Members {
+				c.Members[i].Status.Group = ha.GroupStatus{Node: i + 1, Weight: 1, Total: 3}
+			}
+			for _, change := range changes {
+				change(c)
+			}
+		}
+	}
 	for _, c := range []struct {
 		name    string
 		change  func(*ha.Cluster)
@@ -36,7 +51,16 @@ func TestStopAndStartPlans(t *testing.T) {
 		{"stop during a switchover", asked, ha.OrderStop, "switchover requested by ann is in progress"},
 		{"stop during an upgrade", func(c *ha.Cluster) { c.PauseRev, c.Pause.Upgrade = 40, true }, ha.OrderStop, "major upgrade"},
 		{"stop with an older manager", func(c *ha.Cluster) { c.Members[1].Status.CanHalt = false }, ha.OrderStop, "m2 is an older release"},
-		{"stop with DCF", func(c *ha.Cluster) { c.Settings.Arbitration = ha.ArbitrationDCF }, ha.OrderStop, "stop its managers"},
+		{"stop with DCF", group(), ha.OrderStop, ""},
+		{"stop with DCF and an older manager", group(older(1)), ha.OrderStop, "m2 is an older release"},
+		{"stop with DCF and a dead older manager", group(older(1), died(1)), ha.OrderStop, ""},
+		{"stop with DCF and a majority of dead older managers", group(older(1), died(1), older(2), died(2)), ha.OrderStop, "m2 is an older release"},
+		{"stop during a change of the group", group(func(c *ha.Cluster) { c.Regroup.ID = "r1" }), ha.OrderStop, "change of the DCF group"},
+		{"stop a standby cluster", func(c *ha.Cluster) { c.FollowingRev, c.Reign.Promoted = 9, false }, ha.OrderStop, ""},
+		{"stop a standby cluster with an older manager", func(c *ha.Cluster) {
+			c.FollowingRev = 9
+			older(2)(c)
+		}, ha.OrderStop, "m3 is an older release"},
 		{"start", stopped, ha.OrderStart, ""},
 		{"start a running cluster", func(*ha.Cluster) {}, ha.OrderStart, ""},
 		{"resume a stopped cluster", stopped, ha.OrderResume, "run gausskit start"},
@@ -44,7 +68,7 @@ func TestStopAndStartPlans(t *testing.T) {
 	} {
 		records := idlePrimary().View.Cluster
 		for i := range records.Members {
-			records.Members[i].Status.CanHalt = true
+			records.Members[i].Status.CanHalt, records.Members[i].Status.CanHaltAnyMode = true, true
 		}
 		c.change(records)
 		got := ha.MakePlan("c1", records, ha.Order{Kind: c.kind}, nil).Refused

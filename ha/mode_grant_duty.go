@@ -198,7 +198,7 @@ func (d grantArbiter) dutyPrimary() {
 	d.handover.failBack()
 	d.considerRequest()
 	d.handover.considerScheduled()
-	d.finishStart()
+	d.finishStart(d.lock.revision)
 }
 
 // failsOverAtOnce reports whether this primary's server has crashed, and a failover ends the outage sooner

@@ -32,6 +32,8 @@ func (d groupArbiter) trigger() Trigger {
 		return TriggerForeign
 	case d.in.View.Closing:
 		return TriggerClosing
+	case d.c.Pause.Stopped:
+		return d.whileStopped()
 	}
 	switch d.state {
 	case StateStarting:
@@ -210,7 +212,7 @@ func (d groupArbiter) dutyNode() {
 		return
 	}
 	d.job.advance()
-	if d.jobStatus.stoppingForRestart() {
+	if d.jobStatus.stoppingForRestart() || d.c.Pause.Stopped {
 		return
 	}
 	if d.in.View.Closing || o.Data != DataPresent || d.session.revision == 0 || !d.server.fresh() {
@@ -234,6 +236,7 @@ func (d groupArbiter) dutyNode() {
 		d.groupProblem(d.holdOthers())
 		d.considerLead(d.groupStatus())
 		d.ownRegroup()
+		d.finishStartForOlderLeader()
 	}
 }
 
@@ -334,6 +337,8 @@ func (d groupArbiter) nextElected(g *Group) Reign {
 		}
 	case r.Term == 0:
 		next.Cause = "first primary"
+	case d.c.Pause.Starting:
+		next.Cause = causeStarted
 	}
 	return next
 }
@@ -366,6 +371,7 @@ func (d groupArbiter) dutyLeading() {
 	d.leadRegroup()
 	d.watchRequest()
 	d.considerGroupScheduled()
+	d.finishStart(d.c.GrantRev)
 }
 
 // dutyGroupRebuilding rebuilds this member from a copy of the leader's data.

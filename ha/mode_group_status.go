@@ -69,4 +69,5 @@ func (a Arbitration) delaysTimeline() bool { return a == ArbitrationDCF }
 func (d groupArbiter) status(st *MemberStatus) {
 	d.databaseArbiter.status(st)
 	st.Group = d.groupStatus()
+	d.confirmStop(st, d.state == StateStarting || (d.state == StateHeld && d.stopper.stopped && !d.lock.recordedAsMine()))
 }

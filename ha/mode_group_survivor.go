@@ -43,6 +43,9 @@ func (d groupArbiter) dutyMinority() {
 	if d.leads() {
 		d.recordElected()
 	}
+	if d.leads() && d.isRecordedLeader() {
+		d.finishStart(d.c.GrantRev)
+	}
 	majority := g.Mode == RunNormal && g.Majority && g.Leader != 0
 	switch r.Step {
 	case MinorityAlone:
@@ -360,6 +363,10 @@ func (d groupArbiter) dutyHeld() {
 	}
 	if !d.stopper.stopped {
 		d.stopper.stop(false)
+		return
+	}
+	if d.c.Pause.Stopped {
+		d.dropGrant()
 		return
 	}
 	d.stay()

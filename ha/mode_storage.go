@@ -203,14 +203,14 @@ func (d storageArbiter) outside() bool {
 	if d.server.fresh() && (!o.Running || o.Storage.fenced()) {
 		return true
 	}
-	if (d.runsInWrongRole() && !d.madeMainStandby()) || d.halts() {
+	if (d.runsInWrongRole() && !d.madeMainStandby()) || d.halts() || d.stopsWithCluster() {
 		return true
 	}
 	listIsCurrent := d.session.recordsLoaded && d.store.awaitedRev == 0 && !d.store.needsReload && !d.inProgress(ActResources)
 	if d.place() == nil && listIsCurrent {
 		return true // the other members have removed this member from the list
 	}
-	if d.c.Paused() {
+	if d.c.holdsRoles() {
 		return false
 	}
 	return d.silentTooLong() || d.reformOverdue()
@@ -306,13 +306,16 @@ func (d storageArbiter) dutySharing() {
 		d.watchRequest()
 		d.considerGroupScheduled()
 	}
+	if d.rules() && d.reigns() {
+		d.finishStart(d.c.GrantRev)
+	}
 }
 
 // noteChosen tracks how long this member has held the lock without its server being primary.
 func (d storageArbiter) noteChosen() {
 	s := d.storageMemory
 	switch {
-	case !d.chosen() || d.rules() || d.c.Paused():
+	case !d.chosen() || d.rules() || d.c.holdsRoles():
 		s.Chosen = 0
 	case s.Chosen == 0:
 		s.Chosen = d.now
@@ -331,8 +334,11 @@ func (d storageArbiter) enter(s State, why Trigger) {
 	d.stopper.reset()
 	st.Mine = 0
 	st.Begun = false
-	st.Barren = st.Chosen != 0
+	st.Barren = st.Chosen != 0 && !d.c.Pause.Stopped
 	st.Chosen = 0
+	if d.c.Pause.Stopped {
+		st.Vacant, st.Starts = 0, 0
+	}
 	d.clearProblem()
 	if d.server.silentSince != 0 || d.in.View.Obs.Storage.fenced() {
 		d.stopper.skipCheckpoint() // the server would be unable to write a checkpoint
@@ -375,6 +381,12 @@ func (d storageArbiter) dutyJoining() {
 		d.dutyTurning()
 		return
 	}
+	if d.c.Pause.Stopped {
+		if d.place() != nil {
+			d.deregister()
+		}
+		return
+	}
 	x, first := d.place(), d.wouldBeFirst()
 	if first {
 		d.remote.watchPartner()
@@ -413,7 +425,8 @@ func (d storageArbiter) dutyJoining() {
 // startIsFutile reports whether the start in progress cannot succeed or is no longer wanted. The
 // argument is the failed member that is blocking the start, or nil if there is none.
 func (d storageArbiter) startIsFutile(lost *ResourceInstance) bool {
-	return lost != nil || (d.place() != nil && d.givesUp()) || d.c.turning()
+	allStop := d.c.turning() || d.c.Pause.Stopped
+	return lost != nil || (d.place() != nil && d.givesUp()) || allStop
 }
 
 // givesUp reports whether this member, whose server is stopped, should leave the storage's member
@@ -422,7 +435,7 @@ func (d storageArbiter) startIsFutile(lost *ResourceInstance) bool {
 func (d storageArbiter) givesUp() bool {
 	s := d.storageMemory
 	switch {
-	case d.c.Paused():
+	case d.c.holdsRoles():
 		return false
 	case d.inDowntime():
 		return true
@@ -483,6 +496,7 @@ func (d storageArbiter) status(st *MemberStatus) {
 	if d.halted() {
 		st.Halted = d.c.Request.ID
 	}
+	d.addStopStatus(st)
 	if d.in.View.ObsKnown && d.state == StateMainStandby {
 		st.Source = d.remote.sourceStatus()
 		st.addProblem(d.remote.sourceProblem())

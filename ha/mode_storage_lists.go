@@ -135,7 +135,7 @@ func (d storageArbiter) deregister() {
 		r.End = d.in.View.Obs.LSN
 		r.Exact = true
 		r.Failure = FailureNone
-		if d.state == StateJoining && !d.inDowntime() {
+		if d.state == StateJoining && !d.inDowntime() && !d.c.Pause.Stopped {
 			r.Failure, r.Lost = FailureCrash, true
 			if d.server.silentSince != 0 {
 				r.Failure = FailureHang
@@ -163,7 +163,7 @@ func (d storageArbiter) keepList() {
 	if d.problemCode == cause.StorageNotFenced && !slices.ContainsFunc(d.c.DMS.Instances, func(x ResourceInstance) bool { return x.Fencing }) {
 		d.clearProblem() // the lost member has returned or has been removed
 	}
-	if d.c.Paused() || !d.leaseSure() || d.inDowntime() {
+	if (d.c.holdsRoles() && !d.resumesAfterStop()) || !d.leaseSure() || d.inDowntime() {
 		return
 	}
 	lost := d.c.DMS.Holder(LockReformer)
@@ -251,6 +251,8 @@ func (d storageArbiter) successionCause() string {
 	switch {
 	case r.Term == 0:
 		return "first primary"
+	case r.Released && r.Failure == FailureNone && d.c.Pause.Starting:
+		return causeStarted
 	case r.Released && r.Failure == FailureNone:
 		return "handed over"
 	}
@@ -338,7 +340,10 @@ func (d storageArbiter) successors() *Election {
 		e.Hold = HoldNoCandidate
 		return e
 	}
-	turn := d.storageMemory.Vacant.Add(time.Duration(4*rank) * d.set.StoreLimit)
+	if d.resumesAfterStop() {
+		e.Chosen, rank = d.in.Self.Name, 0
+	}
+	turn := d.storageMemory.Vacant.Add(d.lastPrimarysLead() + time.Duration(4*rank)*d.set.StoreLimit)
 	if d.c.Reign.Term == 0 {
 		turn = turn.Add(d.set.ElectionWait) // a better candidate may still be starting
 	}
@@ -449,7 +454,7 @@ func (d storageArbiter) reformOverdue() bool {
 // fence that member, the result is nil for a while.
 func (d storageArbiter) blockingMember() *ResourceInstance {
 	s := d.storageMemory
-	if d.c.Paused() || d.inDowntime() || !d.leaseSure() || d.others() {
+	if d.c.holdsRoles() || d.inDowntime() || !d.leaseSure() || d.others() {
 		return nil
 	}
 	x := d.c.DMS.Holder(LockReformer)

@@ -62,11 +62,17 @@ func (t *transitionText) describe() (zapcore.Level, string) {
 	case StateMinority:
 		return warn, fmt.Sprintf("%s continues without a majority, as an operator requested", me)
 	case StateHeld:
+		if t.c.Pause.Stopped {
+			return info, stoppedWithCluster
+		}
 		if t.c.MinorityRev != 0 {
 			return warn, "keeping the server stopped while another member runs without a majority"
 		}
 		return info, "keeping the server stopped, because its node is not in the DCF group"
 	case StateJoining:
+		if t.c.Pause.Stopped {
+			return info, stoppedWithCluster
+		}
 		if t.d.From == StateStarting {
 			return info, "joining the shared storage"
 		}
@@ -256,6 +262,9 @@ func (t *transitionText) standby() (zapcore.Level, string) {
 	case TriggerMajority:
 		return info, "the DCF group has a majority again"
 	case TriggerGrantLost:
+		if t.c.Pause.Stopped {
+			return info, stoppedWithCluster
+		}
 		return zapcore.WarnLevel, "this member is no longer the main standby"
 	case TriggerGrantElsewhere:
 	default:
@@ -271,3 +280,5 @@ func (t *transitionText) standby() (zapcore.Level, string) {
 	}
 	return info, "leaving the election"
 }
+
+const stoppedWithCluster = "keeping the server stopped until gausskit start"

@@ -17,7 +17,7 @@ func selfOf(cfg *Config) Self {
 	s := Self{
 		Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Instance: rand.Text(), Tags: cfg.Tags,
 		HasHook: cfg.Hook != nil, KeepServer: cfg.KeepServer, Shadow: cfg.Shadow, Defaults: cfg.Settings, Source: cfg.Source,
-		Monitors: true, CanHalt: true, CustomPolicy: cfg.Policy != nil, Version: version.String(),
+		Monitors: true, CanHalt: true, CanHaltAnyMode: true, CustomPolicy: cfg.Policy != nil, Version: version.String(),
 	}
 	if cfg.Fencer != nil {
 		s.Fence = cfg.Fencer.Level()

@@ -36,7 +36,7 @@ const (
 	OrderPartner        // record which cluster follows this one
 
 	OrderStop  // stop all servers, and keep them stopped
-	OrderStart // start the servers of a stopped cluster, with the same primary
+	OrderStart // start the servers of a stopped cluster; except with DCF, the same member leads
 )
 
 var orderNames = [...]string{ // read-only

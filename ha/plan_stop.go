@@ -7,14 +7,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/display"
 )
 
 // This file plans and submits the requests to stop and start a whole cluster, and waits for their results. See
-// mode_grant_cluster_stop.go for the managers' part.
+// decide_cluster_stop.go for the managers' part.
 
 // planStop plans the stop of all servers.
 func (p *Plan) planStop(c *Cluster) {
@@ -26,15 +25,14 @@ func (p *Plan) planStop(c *Cluster) {
 	if p.Refused != "" {
 		return
 	}
-	if c.GrantRev != 0 {
-		p.step("%s shuts its server down and sends its last WAL to the standbys; writes stop", c.Grant.Holder)
-	}
-	p.step("the standbys shut their servers down")
-	p.step("the managers keep all servers stopped until gausskit start, even after a reboot; %s will be the primary then", c.Reign.Holder)
+	p.Steps = append(p.Steps, stopSteps(c)...)
 	if c.Paused() && !keepsPause(c) && !c.Pause.Starting {
 		p.step("replace the pause by %s: %s", c.Pause.By, c.Pause.Reason)
 	}
 	p.risk("all clients are disconnected")
+	if risk := stopRisk(c); risk != "" {
+		p.risk("%s", risk)
+	}
 	if servers := unmanagedServers(c); servers != "" {
 		p.risk("%s", servers)
 	}
@@ -43,45 +41,40 @@ func (p *Plan) planStop(c *Cluster) {
 // stopObstacle returns why the cluster cannot be stopped now, or "".
 func stopObstacle(c *Cluster) string {
 	switch {
-	case c.Settings.Arbitration.databaseElects():
-		return fmt.Sprintf("a cluster with arbitration %s cannot be stopped as a whole; stop its managers instead", c.Settings.Arbitration)
-	case c.FollowingRev != 0:
-		return "a standby cluster has no primary to keep; stop its managers instead"
 	case c.Reign.Term == 0:
 		return "the cluster has had no primary yet; stop its managers instead"
 	case c.Pause.Upgrade:
 		return "a major upgrade is in progress; wait for it, or run gausskit upgrade --undo"
 	case c.RequestRev != 0:
 		return fmt.Sprintf("a %s requested by %s is in progress", c.Request.Kind, c.Request.By)
-	case c.GrantRev != 0 && !c.Reign.Promoted:
+	case c.GrantRev != 0 && !c.Reign.Promoted && c.FollowingRev == 0:
 		return fmt.Sprintf("%s is being promoted; try again when it accepts writes", c.Grant.Holder)
 	case c.recovering():
 		return "the store is being recovered"
 	}
+	// An older manager that returns during the stop may start its server.
+	older := func(m *Member) bool { return m.Known && !m.canHalt(c) }
+	olderCouldWrite := mayWriteAlone(c, older)
 	for i := range c.Members {
 		switch m := &c.Members[i]; {
 		case m.Alive() && m.OrderRev != 0:
 			return fmt.Sprintf("a %s of %s is in progress", m.Order.Kind, m.Name)
-		case m.Known && !m.Status.CanHalt && (m.Alive() || m.Name == c.Reign.Holder):
+		case older(m) && (m.Alive() || m.Name == c.Reign.Holder || olderCouldWrite):
 			return fmt.Sprintf("the manager of %s is an older release that cannot keep its server stopped; upgrade that manager", m.Name)
 		}
 	}
-	return ""
+	return groupStopObstacle(c)
 }
 
 // unmanagedServers describes the servers that a stop cannot reach, or returns "".
 func unmanagedServers(c *Cluster) string {
-	var names []MemberID
-	for i := range c.Members {
-		if m := &c.Members[i]; !m.Alive() && m.Status.Halted != c.Pause.stopID() {
-			names = append(names, m.Name)
-		}
-	}
+	unmanaged := func(m *Member) bool { return !m.Alive() && m.Status.Halted != c.Pause.stopID() }
+	names := c.namesOf(unmanaged)
 	if names == nil {
 		return ""
 	}
 	writes := ""
-	if c.outlastsLease() && slices.Contains(names, c.Reign.Holder) {
+	if mayWriteAlone(c, unmanaged) {
 		writes = fmt.Sprintf(", and %s may still accept writes", c.Reign.Holder)
 	}
 	return fmt.Sprintf("no manager is connected to the store on %s, so a server there may still be running%s; the manager stops it when it returns",
@@ -92,17 +85,15 @@ func unmanagedServers(c *Cluster) string {
 func (p *Plan) planStart(c *Cluster) {
 	if !c.Pause.Stopped && !c.Pause.Starting {
 		primary := c.Member(c.Grant.Holder)
-		if writable := primary != nil && primary.Alive() && primary.Status.Writable; c.Paused() && !writable {
+		serves := primary != nil && primary.Alive() && (primary.Status.Writable || primary.runsAsMainStandby())
+		if c.Paused() && !serves {
 			p.refuse("the cluster is not stopped, but paused by %s: %s; run gausskit resume", c.Pause.By, c.Pause.Reason)
 		}
 		p.step("the cluster is not stopped; wait until it accepts writes")
 		return
 	}
-	p.Target = c.Reign.Holder
-	if m := c.Member(p.Target); m == nil || !m.Alive() {
-		p.step("wait for the manager of %s, which is not connected to the store; to continue without it, run gausskit failover after this command", p.Target)
-	}
-	p.step("%s starts its server as the primary, and the standbys follow it; writes resume", p.Target)
+	p.Target = primaryAfterStop(c)
+	p.Steps = append(p.Steps, startSteps(c)...)
 	if c.Pause.Kept {
 		p.step("the pause by %s continues: %s", c.Pause.By, c.Pause.Reason)
 	} else {
@@ -180,7 +171,10 @@ func (a *Admin) awaitStopOrStart(ctx context.Context, kind OrderKind, revision d
 	}
 	answer := Answer{Code: AnswerDone, Term: c.Reign.Term, Primary: c.Reign.Holder}
 	if kind == OrderStop {
+		answer.Primary = primaryAfterStop(c)
 		answer.Why = unmanagedServers(c)
+	} else if c.FollowingRev != 0 {
+		answer.Primary = ""
 	}
 	return answer, nil
 }

@@ -193,6 +193,8 @@ type MemberStatus struct {
 	Halted    string `json:"halted,omitempty"`
 	// CanHalt is true if the manager supports [OrderStop]. It confirms that request in Halted.
 	CanHalt bool `json:"canHalt,omitempty"`
+	// CanHaltAnyMode is true if it also does so with DCF, with shared storage and in a standby cluster.
+	CanHaltAnyMode bool `json:"canHaltAnyMode,omitempty"`
 	// CustomPolicy is true if the manager ranks candidates with its own [Policy]. Older releases do not report it.
 	CustomPolicy bool `json:"customPolicy,omitempty"`
 	// DataCheck is the result of the latest check of the member's data.

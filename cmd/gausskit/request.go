@@ -232,6 +232,8 @@ func (p *program) report(plan *ha.Plan, answer ha.Answer, err error) error {
 		text = fmt.Sprintf("scheduled for %s; to cancel it, run gausskit cancel", plan.Order.At.Local().Format(time.DateTime))
 	case plan.Order.Kind == ha.OrderStop:
 		text = stoppedText(answer)
+	case plan.Order.Kind == ha.OrderStart && answer.Primary == "":
+		text = "the standby cluster is running"
 	case plan.Order.Kind == ha.OrderSwitchover, plan.Order.Kind == ha.OrderFailover, plan.Order.Kind == ha.OrderTakeOver, plan.Order.Kind == ha.OrderStart:
 		text = fmt.Sprintf("%s is the primary, term %s", answer.Primary, answer.Term)
 	case plan.Order.Kind == ha.OrderConfig && answer.Why != "":

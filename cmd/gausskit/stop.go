@@ -24,7 +24,7 @@ func (p *clusterRequests) stopCommand() *cobra.Command {
 	return p.requestCommand(&cobra.Command{
 		Use:   "stop",
 		Short: "Stop all servers of the cluster, without a failover",
-		Long: "Shut down the primary's server, and then the standbys'. The managers and the embedded store keep running. The\n" +
+		Long: "Shut down all servers cleanly. The managers and the embedded store keep running. The\n" +
 			"servers stay stopped until gausskit start, so the hosts can be shut down and rebooted in any order.",
 		Example: "  gausskit stop --reason \"power maintenance\"",
 		Args:    noArguments,
@@ -36,8 +36,9 @@ func (p *clusterRequests) stopCommand() *cobra.Command {
 func (p *clusterRequests) startCommand() *cobra.Command {
 	return p.requestCommand(&cobra.Command{
 		Use:   "start",
-		Short: "Start a stopped cluster with the same primary",
+		Short: "Start the servers of a stopped cluster",
 		Long: "Start the servers after gausskit stop, and wait until the cluster accepts writes. The managers must be running.\n" +
+			"The same member becomes the primary, except with DCF, where the group elects one.\n" +
 			"To run a member's manager, use gausskit member.",
 		Args: noArguments,
 	}, changeTimeout, func(_ []string, reason string) (ha.Order, error) {
@@ -47,7 +48,10 @@ func (p *clusterRequests) startCommand() *cobra.Command {
 
 // stoppedText is the result of a stop.
 func stoppedText(answer ha.Answer) string {
-	text := fmt.Sprintf("the cluster is stopped; gausskit start starts it with %s as the primary", answer.Primary)
+	text := "the cluster is stopped; gausskit start starts it"
+	if answer.Primary != "" {
+		text += fmt.Sprintf(" with %s as the primary", answer.Primary)
+	}
 	if answer.Why != "" {
 		text += "; " + answer.Why
 	}
@@ -66,11 +70,15 @@ func withShortfalls(ctx context.Context, admin *ha.Admin, answer ha.Answer) stri
 	if err != nil {
 		remarks = append(remarks, fmt.Sprintf("cannot check that the standbys and the archive have the last WAL: %v", err))
 	}
-	return strings.Join(append(remarks, stopShortfalls(status.Members, answer.Primary)...), "; ")
+	if status.Source == nil {
+		streams := status.Settings.Arbitration == ha.ArbitrationGrant // otherwise a majority or the storage has all commits
+		remarks = append(remarks, stopShortfalls(status.Members, status.Reign.Holder, streams)...)
+	}
+	return strings.Join(remarks, "; ")
 }
 
 // stopShortfalls describes the copies of a stopped cluster that lack the end of the primary's WAL.
-func stopShortfalls(members []ha.MemberReport, primary ha.MemberID) (remarks []string) {
+func stopShortfalls(members []ha.MemberReport, primary ha.MemberID, streams bool) (remarks []string) {
 	i := slices.IndexFunc(members, func(m ha.MemberReport) bool { return m.Name == primary && m.Alive })
 	if i < 0 {
 		return nil // the answer says that its server may still be running
@@ -78,7 +86,7 @@ func stopShortfalls(members []ha.MemberReport, primary ha.MemberID) (remarks []s
 	last := &members[i].Status
 	var behind []string
 	for i := range members {
-		if m := &members[i]; m.Alive && m.Status.LSN < last.LSN {
+		if m := &members[i]; streams && m.Alive && m.Status.LSN < last.LSN {
 			behind = append(behind, fmt.Sprintf("%s (%v)", m.Name, ha.Bytes(last.LSN-m.Status.LSN)))
 		}
 	}

@@ -17,11 +17,11 @@ func TestStopNamesTheCopiesThatLackWAL(t *testing.T) {
 		{Name: "m2", Alive: true, Status: ha.MemberStatus{LSN: 900}},
 		{Name: "m3", Status: ha.MemberStatus{LSN: 100}},
 	}
-	if got := stopShortfalls(members, "m1"); got != nil {
+	if got := stopShortfalls(members, "m1", true); got != nil {
 		t.Errorf("a complete stop has the remarks %q, want none", got)
 	}
 	members[0].Status.Backlog.ArchiveFiles, members[1].Status.LSN = 2, 400
-	got := strings.Join(stopShortfalls(members, "m1"), "; ")
+	got := strings.Join(stopShortfalls(members, "m1", true), "; ")
 	for _, want := range []string{"m2 (500 B)", "files waiting: 2"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the remarks are %q, want them to contain %q", got, want)

@@ -156,7 +156,8 @@ func checkOwner(in *ha.Input, a *ha.Action, c *ha.Cluster, next *ha.Resource) er
 		if was != nil && next.Instance(was.ID) != nil {
 			return fmt.Errorf("M4: the lock is taken from %s, which is still in the member list", was.Name)
 		}
-		if is.Name != in.Self.Name || is.Fencing || is.Status != ha.ResourceOnline || c.PauseRev != 0 {
+		paused := c.PauseRev != 0 && !c.Pause.Starting
+		if is.Name != in.Self.Name || is.Fencing || is.Status != ha.ResourceOnline || paused {
 			return fmt.Errorf("M4: the lock is given to the ineligible member %s: %+v", is.Name, is)
 		}
 		if !reigns || r.Holder != is.Name || r.Term != c.Reign.Term+1 {

@@ -226,6 +226,7 @@ var verbs = map[string]verbOf{ // read-only
 	"downtime": {1, 3, true, doDowntime}, "clock": {2, 2, true, doClock}, "remove": {1, 2, true, doRemove},
 	"end-downtime": onMember(func(c *Cluster, m ha.MemberID) { c.Order(ha.Order{Kind: ha.OrderEndDowntime, Member: m}) }),
 	"approve":      {0, 1, false, doApprove}, "limit": {1, 2, false, doLimit},
+	"stop-cluster": ordering(ha.OrderStop), "start-cluster": ordering(ha.OrderStart),
 	"resume":   plain(func(c *Cluster) { c.Resume() }),
 	"exchange": onMember((*Cluster).Exchange), "give-back": onMember((*Cluster).GiveBack),
 	"cut-off": onMember(func(c *Cluster, m ha.MemberID) {

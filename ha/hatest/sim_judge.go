@@ -171,8 +171,10 @@ func (j *judge) before(txn *dcs.Txn) {
 }
 
 func circumstancesOf(r *ha.Cluster) circumstances {
+	anyMain := r.FollowingRev != 0 && r.Pause.Starting && !r.Pause.Kept // a standby cluster starts with any main standby
+	paused := r.PauseRev != 0 && !anyMain
 	out := circumstances{
-		forbidden: r.PauseRev != 0 && r.RequestRev == 0 && !(r.Reign.Released && r.Reign.To != ""),
+		forbidden: paused && r.RequestRev == 0 && !(r.Reign.Released && r.Reign.To != ""),
 		ops:       opsOf(r), list: r.Reign.FailSafe,
 	}
 	// A rule with K == 0 marks a period of asynchronous replication.

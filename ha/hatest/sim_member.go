@@ -211,6 +211,7 @@ func (m *member) boot() {
 		CanSave:       !m.c.opt.NoSaved,
 		Saved:         m.saved,
 	}
+	m.self.CanHaltAnyMode = true
 	m.saving = m.saved
 	m.openGate()
 	if m.self.CanFollow {

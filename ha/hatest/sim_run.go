@@ -167,6 +167,9 @@ func (c *Cluster) finish() {
 	c.HealAll()
 	c.healed = true
 	c.confirmable()
+	if c.Records().Pause.Stopped {
+		c.Order(ha.Order{Kind: ha.OrderStart})
+	}
 	if c.Records().Paused() {
 		c.Run(2 * time.Second)
 		c.Resume()

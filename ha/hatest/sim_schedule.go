@@ -245,6 +245,7 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	}
 	if o.Group || theme == ThemeDCF {
 		g.groupTheme()
+		g.clusterStop()
 		for range g.below(4) {
 			g.groupFault()
 		}
@@ -253,6 +254,7 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	}
 	if o.Storage || theme == ThemeStorage {
 		g.storageTheme()
+		g.clusterStop()
 		for range g.below(4) {
 			g.storageFault()
 		}
@@ -326,6 +328,7 @@ func (g *generator) theme(seed uint64, theme Theme) {
 		g.shadowTheme()
 	case ThemeSource:
 		g.sourceTheme()
+		g.clusterStop()
 	case ThemeFailSafe:
 		g.failSafeTheme()
 	}

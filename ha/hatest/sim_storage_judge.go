@@ -69,7 +69,11 @@ func (j *judge) silenced(m *member, in *ha.Input, d *ha.Decision) {
 		!m.serves() || (s.joined && j.c.now >= s.answers) || !o.Running || o.Storage.Fenced {
 		return
 	}
-	if c := in.View.Cluster; c == nil || c.DMS.Of(m.name) == nil || (c.RequestRev != 0 && c.Request.Agreed) {
+	c := in.View.Cluster
+	if c == nil || c.DMS.Of(m.name) == nil {
+		return
+	}
+	if c.Pause.Stopped || (c.RequestRev != 0 && c.Request.Agreed) {
 		return // the servers are being stopped deliberately
 	}
 	began := s.since

@@ -211,6 +211,7 @@ func (e *SharedEngine) observeStorage(o *ha.Observation) error {
 		id, err := e.cfg.SystemID()
 		if err == nil {
 			o.SystemID = strconv.FormatUint(id, 10)
+			o.Storage.Together = e.readTogether()
 		}
 		return err
 	}

@@ -104,6 +104,22 @@ func (e *SharedEngine) readSystemID() (id uint64, err error) {
 	return binary.LittleEndian.Uint64(b), nil
 }
 
+// readTogether returns how many members took part in the last reform, or 0 if that is unknown.
+func (e *SharedEngine) readTogether() int {
+	g, err := e.openGroup(dms.ParamDataVG, dms.ParamVG)
+	if err != nil {
+		return 0
+	}
+	defer g.Close()
+	b, err := readControlFile(g.FS())
+	if err != nil {
+		return 0
+	}
+	var c storedControl
+	c.parseReform(b[controlSize:])
+	return c.together
+}
+
 // SystemIDOnVolume returns the system identifier of the database stored in a DSS volume group,
 // given the path of the group's entry volume. It reads the first field of pg_control, and needs no
 // server.
@@ -156,11 +172,7 @@ func readControlFile(dir fs.FS) (b []byte, err error) {
 // parse decodes the remaining control data returned by readControlFile. It returns the start of the
 // last checkpoint, the minimum recovery point and the WAL segment size.
 func (c *storedControl) parse(b []byte) (checkpoint, least ha.LSN, segment uint64, err error) {
-	const (
-		atState, atCheckpoint, atMin, atSegment, atSum = 20, 32, 136, 204, 224
-
-		atStable, atMode, atReformSum = 8, 28, 32
-	)
+	const atState, atCheckpoint, atMin, atSegment, atSum = 20, 32, 136, 204, 224
 	u32 := func(at int) uint32 { return binary.LittleEndian.Uint32(b[at:]) }
 	if sum := crc32.Checksum(b[:atSum], crc32.MakeTable(crc32.Castagnoli)); sum != u32(atSum) {
 		return 0, 0, 0, fmt.Errorf("pg_control: %w", ErrChecksum)
@@ -170,14 +182,19 @@ func (c *storedControl) parse(b []byte) (checkpoint, least ha.LSN, segment uint6
 	if n := u32(atState); n < uint32(len(states)) {
 		c.state = states[n]
 	}
-	reform := b[controlSize:]
-	if sum := crc32.Checksum(reform[:atReformSum], crc32.MakeTable(crc32.Castagnoli)); sum == binary.LittleEndian.Uint32(reform[atReformSum:]) {
-		c.follows = binary.LittleEndian.Uint32(reform[atMode:]) == reformStandby
-		c.together = bits.OnesCount64(binary.LittleEndian.Uint64(reform[atStable:]))
-	}
+	c.parseReform(b[controlSize:])
 	segment = uint64(u32(atSegment))
 	if segment < walPage || segment > 1<<32 || segment&(segment-1) != 0 {
 		return 0, 0, 0, fmt.Errorf("%w: pg_control: invalid segment size %d", ErrFormat, segment)
 	}
 	return ha.LSN(binary.LittleEndian.Uint64(b[atCheckpoint:])), ha.LSN(binary.LittleEndian.Uint64(b[atMin:])), segment, nil
+}
+
+// parseReform decodes the reform data, unless its checksum is wrong.
+func (c *storedControl) parseReform(reform []byte) {
+	const atStable, atMode, atSum = 8, 28, 32
+	if sum := crc32.Checksum(reform[:atSum], crc32.MakeTable(crc32.Castagnoli)); sum == binary.LittleEndian.Uint32(reform[atSum:]) {
+		c.follows = binary.LittleEndian.Uint32(reform[atMode:]) == reformStandby
+		c.together = bits.OnesCount64(binary.LittleEndian.Uint64(reform[atStable:]))
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -24,7 +25,7 @@ import (
 
 // TestMembersReportBothClusters runs two clusters, each with its own etcd. Their members must
 // report the state of both clusters, the data that a failover would lose, and a missed recovery
-// point objective (RPO).
+// point objective (RPO). Finally, the standby cluster is stopped and started.
 func TestMembersReportBothClusters(t *testing.T) {
 	fixture.Postgres(t)
 	s := fixture.NewLab(t)
@@ -36,6 +37,7 @@ func TestMembersReportBothClusters(t *testing.T) {
 		stores[i] = member.Store{Endpoints: s.StartEtcd(name+"-etcd", "").Endpoints()}
 	}
 	var listen [2]string
+	var standby member.Config
 	for i, name := range names {
 		listen[i] = fmt.Sprint("127.0.0.1:", ports[i+2])
 		cfg := member.Config{
@@ -48,6 +50,7 @@ func TestMembersReportBothClusters(t *testing.T) {
 		}
 		if i == 1 {
 			cfg.StandbyOf = &ha.Source{Cluster: names[0], Addresses: []string{fmt.Sprint("127.0.0.1:", ports[0])}}
+			standby = cfg
 		}
 		m, err := member.Start(t.Context(), cfg)
 		s.Must(err)
@@ -77,6 +80,24 @@ func TestMembersReportBothClusters(t *testing.T) {
 			t.Errorf("sites on %s = %+v, want primary north, standby south and a remedy for each alarm", names[i], sites)
 		}
 	}
+	stopAndStartStandby(ctx, s, &standby)
+}
+
+func stopAndStartStandby(ctx context.Context, s *fixture.Lab, cfg *member.Config) {
+	store, err := member.OpenStore(cfg, nil)
+	s.Must(err)
+	defer store.Close()
+	admin := ha.NewAdmin(store, cfg.Cluster, "test")
+	for _, kind := range []ha.OrderKind{ha.OrderStop, ha.OrderStart} {
+		plan, err := admin.Plan(ctx, ha.Order{Kind: kind})
+		s.Must(err)
+		_, err = admin.Apply(ctx, plan)
+		s.Must(err)
+		if _, err := os.Stat(cfg.DataDir + "/postmaster.pid"); (err == nil) != (kind == ha.OrderStart) {
+			s.Errorf("after the %s, the server's lock file gives %v; want it only after the start", kind, err)
+		}
+	}
+	s.AwaitStatus(admin, "replication", func(status ha.ClusterStatus) bool { return status.Source.Streams && status.Pause == nil })
 }
 
 // get returns the body of a member's response, or "" on failure.

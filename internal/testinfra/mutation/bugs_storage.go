@@ -70,7 +70,7 @@ func storageBugs() []Mutation {
 		{
 			Name: "lock is taken during a pause", Theme: theme, Breaks: []string{"M4"},
 			Edits: []Edit{{others,
-				"if d.c.Paused() || !d.leaseSure() || d.inDowntime() {",
+				"if (d.c.holdsRoles() && !d.resumesAfterStop()) || !d.leaseSure() || d.inDowntime() {",
 				"if !d.leaseSure() || d.inDowntime() {"}},
 		},
 		{
