@@ -48,6 +48,7 @@ func (n *newcomer) recycleChangeTracking() {
 		n.Until("the removal of "+file, func() bool {
 			n.query("INSERT INTO tracked VALUES (3)")
 			checkpoint()
+			n.Signal(syscall.SIGHUP, n.Hosts...) // the members then read the repository
 			_, err := os.Stat(file)
 			return os.IsNotExist(err)
 		})

@@ -227,7 +227,8 @@ func TestRestoreFromADirectory(t *testing.T) {
 
 func (n *newcomer) restoreFromDirectory() {
 	first := n.Hosts[0]
-	n.startWithRepository("server: {parameters: {archive_timeout: 20}}")
+	// openGauss tracks changes, and responds to pg_cbm_rotate_file, only once in each checkpoint interval.
+	n.startWithRepository("server: {parameters: {archive_timeout: 20" + fixture.ForEngine(n.Engine, "", ", incremental_checkpoint_timeout: 3") + "}}")
 	n.AwaitOutput(first, 0, "\nverified", "status")
 	n.addKeys(withoutVerification)
 	n.Signal(syscall.SIGHUP, n.Hosts...)

@@ -33,7 +33,6 @@ func (n *newcomer) startWithRepository(keys string) {
 		n.addKeys(keys)
 	}
 	if n.IsOpenGauss() { // it needs no restart for a repository
-		n.Tables.Exhaustive = true
 		n.writeFiles("")
 		n.start()
 		n.query("CREATE TABLE steps AS SELECT 1 AS n")
@@ -89,6 +88,7 @@ func TestRestoreCommand(t *testing.T) {
 }
 
 func (n *newcomer) restoreByCommand() {
+	n.Tables.Exhaustive = true
 	n.startWithRepository(withoutVerification)
 	restored := n.ChangeTables()
 	n.query("INSERT INTO steps VALUES (2)")

@@ -31,7 +31,7 @@ type Gauss struct {
 	// OneDatabase omits the second database, for a small volume.
 	OneDatabase bool
 	// Exhaustive puts every kind of table into every tablespace. Otherwise segment tables are in only one, because
-	// they add files of 128 MB to each tablespace, which every copy of a member has to read.
+	// they add files of 128 MB to each tablespace, which every backup stores in full.
 	Exhaustive bool
 }
 
