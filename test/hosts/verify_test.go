@@ -28,12 +28,24 @@ func (l *lab) emptyTable(h *host, file string) {
 func TestVerifyAndReinit(t *testing.T) {
 	fixture.EachEngine(t, newLabOn, func(l *lab) {
 		l.create()
+		if l.IsOpenGauss() { // it compares each table as a whole, and therefore only without writes
+			l.app.Stop()
+		}
 		l.findLostRows()
 		if !l.IsOpenGauss() { // it has no amcheck
 			l.findIncompleteIndex()
 		}
 		l.keepIntactCopies()
 	})
+}
+
+// commit checks that the cluster accepts writes, and has the earlier ones.
+func (l *lab) commit(after string) {
+	l.Helper()
+	if !l.IsOpenGauss() {
+		l.verify(after)
+	}
+	l.ChangeTables()
 }
 
 // oddTable needs quotes.
@@ -46,12 +58,13 @@ func (l *lab) findLostRows() {
 	const name = oddTable
 	l.onSocket(primary, "CREATE TABLE "+name+" WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 1000) n")
 	file := l.onSocket(primary, "SELECT count(*) FROM "+name+"; CHECKPOINT; SELECT pg_relation_filepath('"+name+"')")
-	l.Expect(intact, 0, damaged.Name+" passed", "verify")
+	whole := fixture.ForEngine(l.Engine, []string{"verify"}, []string{"verify", "--database", "orders"}) // its catalogs are large
+	l.Expect(intact, 0, damaged.Name+" passed", whole...)
 	l.Expect(intact, 2, "does not exist", "verify", "--table", "Old Orders")
 	l.Expect(intact, 2, "has no member", "verify", "--member", "m9")
 
 	l.emptyTable(damaged, file)
-	out, code := l.Gausskit(intact, "verify", "-o", "json")
+	out, code := l.Gausskit(intact, append(whole, "-o", "json")...)
 	var result verify.Result
 	l.Must(json.NewDecoder(strings.NewReader(out[max(strings.Index(out, "{"), 0):])).Decode(&result))
 	if code != 7 || len(result.Findings) != 1 {
@@ -69,18 +82,18 @@ func (l *lab) findLostRows() {
 		l.Fatalf("synchronous_standby_names is %q, want it without the damaged %s", names, damaged.Name)
 	}
 	l.Boot(intact)
-	l.verify("the intact standby returned")
+	l.commit("the intact standby returned")
 	l.AwaitOutput(primary, 0, "done", "reinit", damaged.Name, "-y")
 	l.replicating(l.Hosts...)
 
 	l.emptyTable(primary, file)
 	l.Expect(intact, 7, primary.Name+" failed", "verify", "--table", name)
-	l.Expect(intact, 0, "keeps the alarm", "verify", "--member", primary.Name)
+	l.Expect(intact, 0, "keeps the alarm", append(whole, "--member", primary.Name)...)
 	l.AwaitOutput(intact, 7, "[data-damaged", "status", "--check")
 	l.AwaitOutput(intact, 0, intact.Name+" is the primary", "switchover", intact.Name, "-y")
 	l.AwaitOutput(intact, 0, "done", "reinit", primary.Name, "-y")
 	l.replicating(l.Hosts...)
-	l.verify("the former primary was copied")
+	l.commit("the former primary was copied")
 	if i := slices.IndexFunc(l.Hosts, func(h *host) bool { return l.onSocket(h, "SELECT count(*) FROM "+name) != "1000" }); i >= 0 {
 		l.Errorf("%s does not have the 1000 rows", l.Hosts[i].Name)
 	}
@@ -105,7 +118,7 @@ func (l *lab) keepIntactCopies() {
 	primary := l.awaitFullRedundancy()
 	l.onSocket(primary, "CREATE TABLE items WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 20000) n")
 	file := l.onSocket(primary, "SELECT pg_relation_filepath('items')")
-	l.verify("the table was created")
+	l.commit("the table was created")
 	l.Expect(primary, 0, "the cluster is stopped", "stop", "-y")
 	l.Must(os.Truncate(filepath.Join(primary.Data, file), 50*8192))
 	l.AwaitOutput(primary, 0, primary.Name+" is the primary", "start", "-y")
