@@ -61,12 +61,18 @@ type member struct {
 	DataDir string
 	Home    string
 	Quorum  bool // the standbys, rather than the lease, decide whether the primary has failed
+
+	DefaultTiming bool // in quorum mode; otherwise the timeouts allow for a busy machine
 }
 
 func (m member) engine(log *zap.Logger) (*opengauss.Engine, error) {
 	c := opengauss.Config{
 		Member: m.Name, DataDir: m.DataDir, Host: m.Host, Port: m.Port, OtherCluster: m.Others, Home: m.Home, Password: password,
 		InitOptions: []string{"--locale=C", "-E", "UTF8"}, Logger: log,
+		Access: []string{"host all app 10.77.0.254/32 sha256"},
+		Setup: func(context.Context) ([]opengauss.Script, error) {
+			return []opengauss.Script{{Statements: []opengauss.Secret{"CREATE USER app SYSADMIN PASSWORD '" + password + "'", "CREATE DATABASE orders OWNER app"}}}, nil
+		},
 	}
 	for name, host := range m.Peers {
 		c.Peers = append(c.Peers, opengauss.Peer{Member: name, Host: host, Port: m.Port})
@@ -75,6 +81,17 @@ func (m member) engine(log *zap.Logger) (*opengauss.Engine, error) {
 		c.ReadRecord = testbed.ReadSimulatedRecord
 	}
 	return opengauss.New(c)
+}
+
+func (m member) settings() ha.Settings {
+	quorum := ha.Durability{K: 1, Quorum: true}
+	switch {
+	case m.DefaultTiming:
+		return ha.Settings{Durability: quorum}
+	case m.Quorum: // six servers share one machine
+		return ha.Settings{TTL: 10 * time.Second, SuspectAfter: 3 * time.Second, RejoinAfter: 8 * time.Second, Durability: quorum}
+	}
+	return ha.Settings{TTL: 4 * time.Second, RejoinAfter: 8 * time.Second, Durability: ha.Durability{K: 1, Degrade: time.Second}}
 }
 
 // serve runs a node until the test exits, and then stops the node and its server.
@@ -94,14 +111,9 @@ func serve(text string) error {
 	if err != nil {
 		return errors.Join(err, e.Close())
 	}
-	settings := ha.Settings{TTL: 4 * time.Second, RejoinAfter: 8 * time.Second, Durability: ha.Durability{K: 1, Degrade: time.Second}}
-	if m.Quorum {
-		settings.TTL, settings.SuspectAfter = 10*time.Second, 3*time.Second // six servers share one machine
-		settings.Durability = ha.Durability{K: 1, Quorum: true}
-	}
 	node, err := ha.Start(ctx, ha.Config{
 		Cluster: m.Cluster, Name: m.Name, Address: net.JoinHostPort(m.Host, strconv.Itoa(m.Port)), Engine: e, Store: store, Source: m.Source, Logger: log,
-		Settings: settings,
+		Settings: m.settings(),
 	})
 	if err != nil {
 		return errors.Join(err, store.Close(), e.Close())

@@ -53,6 +53,9 @@ func newLab(t *testing.T, hosts int) *fixture.Lab {
 // newSites divides the hosts between two sites that use the same member names. The second site is
 // configured to follow the first.
 func newSites(l *fixture.Lab, home string) (north, south *site) {
+	if fixture.HasOpenGauss() {
+		l.Use(fixture.OpenGauss)
+	}
 	half := len(l.Hosts) / 2
 	north = newSite(l, "north", "10.77.0.254:2379", home, l.Hosts[:half], l.Hosts[half:])
 	south = newSite(l, "south", "10.77.0.254:2380", home, l.Hosts[half:], l.Hosts[:half])

@@ -6,15 +6,24 @@
 package sites_test
 
 import (
-	"fmt"
+	"flag"
 	"testing"
+	"time"
 
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
-// TestSwitchoversCauseNoElection swaps two sites in quorum mode. The standbys of a promoted site restart before they
-// can connect, which they must not take for a failure of their primary.
+var (
+	switchovers   = flag.Int("switchovers", 4, "number of switchovers in TestSwitchoversCauseNoElection")                     // read-only
+	defaultTiming = flag.Bool("default-timing", false, "run that test with the default timeouts, which need an idle machine") // read-only
+)
+
+// TestSwitchoversCauseNoElection swaps two sites in quorum mode under a writer, and prints how long writes were blocked.
+// The standbys of a promoted site restart before they can connect, which they must not take for a failure of their primary.
 func TestSwitchoversCauseNoElection(t *testing.T) {
 	l := newLab(t, 6)
 	if l == nil {
@@ -22,27 +31,38 @@ func TestSwitchoversCauseNoElection(t *testing.T) {
 	}
 	from, to := newSites(l, l.OpenGauss())
 	for name := range from.machines {
-		from.machines[name].Quorum, to.machines[name].Quorum = true, true
+		from.machines[name].Quorum = true
+		from.machines[name].DefaultTiming = *defaultTiming
+		to.machines[name].Quorum = true
+		to.machines[name].DefaultTiming = *defaultTiming
 	}
 	from.start("m-1", "m-2", "m-3")
-	if _, err := from.machines[from.leads(3)].node.Query("CREATE TABLE rows (key text PRIMARY KEY)"); err != nil {
-		t.Fatal(err)
-	}
+	from.createData(from.leads(3))
 	to.start("m-1", "m-2", "m-3")
 	to.follows()
 	open := func(s *site) sdr.Site { return hasite.New(s.store, s.name, "test") }
 	perform(l)(sdr.Start(open(from), open(to)))
-	var rows []string
-	for i := range 4 {
+	servers, err := gausspgx.ParseConfig(fixture.AppURL(password, 1, l.Hosts...))
+	l.Must(err)
+	l.Backoff = 100 * time.Millisecond // each attempt logs in to six servers
+	w := l.StartWriter("the application", l.Table(servers, "numbers"), 20*time.Millisecond, time.Minute)
+	w.Measure("switchover between sites", *switchovers, func() func() {
+		before := len(to.history())
 		perform(l)(sdr.Switchover(open(from), open(to)))
-		rows = append(rows, fmt.Sprint("row ", i))
-		to.write(to.leads(3), rows[i])
-		from.has(rows...)
-		st, err := to.admin.Status(t.Context())
-		l.Must(err)
-		if st.Reign.Cause != "cluster promoted" {
-			t.Errorf("after switchover %d, the term of %s began with %q, want the promotion of the cluster", i+1, to.name, st.Reign.Cause)
+		return func() {
+			to.leads(3)
+			from.follows()
+			if terms := to.history()[before:]; len(terms) != 1 || terms[0].Cause != "cluster promoted" {
+				t.Errorf("the new terms of %s are %+v, want only the promotion of the cluster", to.name, terms)
+			}
+			from, to = to, from
 		}
-		from, to = to, from
-	}
+	})
+	from.checkData(from.leads(3), to)
+}
+
+func (s *site) history() []ha.TermEntry {
+	terms, err := s.admin.History(s.Context())
+	s.Must(err)
+	return terms
 }

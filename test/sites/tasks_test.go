@@ -78,6 +78,7 @@ func TestDisasterRecoveryLifecycle(t *testing.T) {
 	if _, err := a.machines[a.leads(1)].node.Query("CREATE TABLE rows (key text PRIMARY KEY)"); err != nil {
 		t.Fatal(err)
 	}
+	a.createData(a.leads(1))
 	a.start("m-2", "m-3")
 	b.start("m-1", "m-2", "m-3")
 	a.leads(3)
@@ -124,4 +125,5 @@ func TestDisasterRecoveryLifecycle(t *testing.T) {
 	perform(l)(sdr.Start(north, south))
 	b.follows()
 	l.Must(south.CheckAccess(t.Context(), north))
+	a.checkData(a.leads(3), b)
 }
