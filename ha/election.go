@@ -292,6 +292,13 @@ func (r *Reign) leftBehind(m *Member) bool {
 	return recordsPrimary && m.Status.Timeline < r.Timeline
 }
 
+// excludes reports whether a server has WAL that is not part of the term's timeline. The holder has compared the WAL of
+// a standby that streams from it. Such a standby's timeline can lag, because openGauss reports that of the replayed WAL.
+func (r *Reign) excludes(o *Observation) bool {
+	follows := o.Streaming && o.Upstream == r.Holder
+	return !follows && o.Timeline != 0 && o.Timeline < r.Timeline && o.LSN > max(r.Start, r.Received)
+}
+
 // reserveFor returns how long a released grant is reserved for its designated successor.
 func (e elector) reserveFor() time.Duration { return 4 * e.set.StoreLimit }
 

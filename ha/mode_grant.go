@@ -120,8 +120,8 @@ func (d grantArbiter) diverged() bool {
 		return true
 	case !o.Running && o.Role == RolePrimary:
 		return !d.rejoin.endedBeforeFork() // the member may have WAL that no other has; the rejoin checks for that (R4)
-	case o.Timeline != 0 && o.Timeline < r.Timeline && o.LSN > max(r.Start, r.Received):
-		return true // the member has WAL that is not part of the new timeline
+	case r.excludes(o):
+		return true
 	case d.c.partners(o.Timeline):
 		return true // it continued on the partner cluster's timeline
 	case d.cascades():

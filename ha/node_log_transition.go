@@ -231,7 +231,7 @@ func (t *transitionText) rebuild() (zapcore.Level, string) {
 		return warn, strings.TrimSuffix("the data directory is unusable and must be copied again: "+o.Problem, ": ")
 	case o.SystemID != "" && o.SystemID != t.c.Identity.SystemID:
 		return info, "the data directory holds another database, which will be replaced by a copy from the primary"
-	case o.Timeline != 0 && o.Timeline < r.Timeline && o.LSN > max(r.Start, r.Received):
+	case r.excludes(o):
 		return warn, fmt.Sprintf("this member has WAL up to %s, but primary %s started timeline %d at %s; rejoining", o.LSN, r.Holder, r.Timeline, r.Start)
 	case !o.Running && o.Role == RolePrimary:
 		return info, fmt.Sprintf("this member was a primary and must compare its WAL with that of %s; rejoining", r.Holder)

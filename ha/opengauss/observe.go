@@ -270,6 +270,11 @@ func (mo *monitor) observeStandby(ctx context.Context, s HAState, p Position, o 
 	if err != nil {
 		return err
 	}
+	if r != nil && s.State == StateNeedRepair { // the receiver may have connected, and added to the position, since then
+		if s, err = mo.watch.State(ctx); err != nil {
+			return err
+		}
+	}
 	streams := r != nil && (s.State == StateNormal || s.State == StateCatchup)
 	if err := mo.managed.keepSettings(ctx); err != nil {
 		return err
