@@ -119,13 +119,15 @@ func (la *launcher) stop(ctx context.Context, how ha.StopMode) error {
 // hurryStopFor limits the use of hurryStop. A longer shutdown has work to do, and gains little.
 const hurryStopFor = 2 * time.Second
 
-// hurryStop interrupts the sleeps of 100 ms in a clean shutdown, like [wakeRecovery]. The
-// checkpointer sleeps twice while the page writer syncs the files (knl_usync.cpp: PageWriterSync).
-// A sender sleeps after its standby has confirmed all WAL (walsender.cpp: WalSndKill).
+// hurryStop interrupts the sleeps in a clean shutdown, like [wakeRecovery]. The checkpointer sleeps
+// twice for 100 ms while the page writer syncs the files (knl_usync.cpp: PageWriterSync), and a sender
+// after its standby has confirmed all WAL (walsender.cpp: WalSndKill). The threads that collect
+// statistics can sleep for a second before they notice the shutdown (statctl.cpp, ash.cpp).
 func hurryStop(pid int) {
 	left := 100 // a server with more threads is still ending its sessions
 	eachThread(pid, func(tid int, name string) bool {
-		if name == "checkpointer" || name == "WalSender" {
+		switch name {
+		case "checkpointer", "WalSender", "WLMworker", "WLMmonitor", "WLMarbiter", "ashworker", "percentworker":
 			_ = postmaster.SignalThread(pid, tid, posix.SIGUSR2) // the thread may have exited
 		}
 		left--
