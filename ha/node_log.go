@@ -128,7 +128,8 @@ func logWarnings(log *zap.Logger, logged, active Warnings) {
 	}
 	for _, w := range logged.List() {
 		if _, ok := active.Get(w.Code); !ok {
-			log.Info("alarm cleared", zap.String("code", string(w.Code)), zap.Duration("after", time.Since(w.Since).Round(time.Millisecond)))
+			lasted := max(time.Since(w.Since), 0) // the clock may have been set back
+			log.Info("alarm cleared", zap.String("code", string(w.Code)), zap.Duration("after", lasted.Round(time.Millisecond)))
 		}
 	}
 }
