@@ -113,6 +113,7 @@ func (s *sitePair) addSouth() {
 	s.awaitCopies(s.south...)
 	s.awaitCopies(s.south[0]) // these rows are newer than the copy
 	copied := s.ServerPID(s.south[0])
+	s.tryDryRuns()
 	s.enter(s.north[0], step("gausskit sdr start"))
 	if s.ServerPID(s.south[0]) != copied {
 		s.Error("sdr start restarted a server of south, want it to keep the copy")
@@ -122,6 +123,38 @@ func (s *sitePair) addSouth() {
 	}
 	s.ChangeTables()
 	s.sees(s.north[0], "gausskit sdr query", "A failover would lose")
+}
+
+// tryDryRuns checks that a dry run fails while south has another password or is unreachable, and passes afterwards.
+func (s *sitePair) tryDryRuns() {
+	const file, dryRun = "/etc/gausskit/secrets/replication-password", "gausskit sdr start -m primary --dry-run"
+	inSouth := func(commands string) {
+		for _, h := range s.south {
+			s.enter(h, commands)
+			s.Restart(h)
+		}
+		s.awaitCopies(s.south...)
+	}
+	if s.IsOpenGauss() { // PostgreSQL admits the members by their certificates
+		inSouth("cp " + file + " " + file + ".right; echo Another_secret1 >" + file)
+		s.Await("the refusal of the other password", func() error {
+			if out := s.enter(s.north[0], dryRun+" 2>&1 || echo refused"); !strings.Contains(out, "replication.password") || !strings.Contains(out, "refused") {
+				return fmt.Errorf("the dry run printed %q", out)
+			}
+			return nil
+		})
+		inSouth("cat " + file + ".right >" + file)
+	}
+	s.MustRun(s.north[0].Command(s.Context(), "ip", "route", "add", "unreachable", "10.2.0.0/25"))
+	s.sees(s.north[0], "! "+dryRun, "south")
+	s.MustRun(s.north[0].Command(s.Context(), "ip", "route", "del", "unreachable", "10.2.0.0/25"))
+	s.awaitCopies(s.south...)
+	s.Await("a dry run that passes", func() error {
+		if out := s.enter(s.north[0], dryRun+" 2>&1 || echo refused"); strings.Contains(out, "refused") {
+			return fmt.Errorf("the dry run printed %q", out)
+		}
+		return nil
+	})
 }
 
 // switchAndLosePrimary makes south the primary site, and returns the host of its first primary, which is powered off.
