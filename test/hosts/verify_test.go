@@ -58,13 +58,13 @@ func (l *lab) findLostRows() {
 	const name = oddTable
 	l.onSocket(primary, "CREATE TABLE "+name+" WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 1000) n")
 	file := l.onSocket(primary, "SELECT count(*) FROM "+name+"; CHECKPOINT; SELECT pg_relation_filepath('"+name+"')")
-	whole := fixture.ForEngine(l.Engine, []string{"verify"}, []string{"verify", "--database", "orders"}) // its catalogs are large
-	l.Expect(intact, 0, damaged.Name+" passed", whole...)
+	check := fixture.ForEngine(l.Engine, []string{"verify"}, []string{"verify", "--database", "orders"}) // its catalogs are large
+	l.Expect(intact, 0, damaged.Name+" passed", check...)
 	l.Expect(intact, 2, "does not exist", "verify", "--table", "Old Orders")
 	l.Expect(intact, 2, "has no member", "verify", "--member", "m9")
 
 	l.emptyTable(damaged, file)
-	out, code := l.Gausskit(intact, append(whole, "-o", "json")...)
+	out, code := l.Gausskit(intact, "verify", "-o", "json") // only a check of all databases advises a reinit
 	var result verify.Result
 	l.Must(json.NewDecoder(strings.NewReader(out[max(strings.Index(out, "{"), 0):])).Decode(&result))
 	if code != 7 || len(result.Findings) != 1 {
@@ -88,7 +88,7 @@ func (l *lab) findLostRows() {
 
 	l.emptyTable(primary, file)
 	l.Expect(intact, 7, primary.Name+" failed", "verify", "--table", name)
-	l.Expect(intact, 0, "keeps the alarm", append(whole, "--member", primary.Name)...)
+	l.Expect(intact, 0, "keeps the alarm", append(check, "--member", primary.Name)...)
 	l.AwaitOutput(intact, 7, "[data-damaged", "status", "--check")
 	l.AwaitOutput(intact, 0, intact.Name+" is the primary", "switchover", intact.Name, "-y")
 	l.AwaitOutput(intact, 0, "done", "reinit", primary.Name, "-y")
