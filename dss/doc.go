@@ -53,6 +53,14 @@
 // helper, and is for tools that may exit together with the server. For tests, package
 // [github.com/gausskit/gausskit/dss/dsstest] has a server in memory.
 //
+// Read-only calls, and calls that were never sent, are retried with the next helper. Files are reopened
+// by path, and return [ErrReplaced] if the path names another file, unless that was removed and created
+// again within one second. After a timeout, the helper's thread gets one more timeout period, at least
+// 1 s, before the client abandons that helper.
+//
+// The client rejects calls that the library wrongly accepts: negative offsets, writes and allocations
+// through a read-only handle, removal through a link, and unknown scopes.
+//
 // # Errors
 //
 // [Error] is a DSS error with its number, name and text. It matches the standard errors, as in

@@ -51,6 +51,9 @@
 // group is designed to tolerate the loss of a node. A program that must outlive its node should run
 // the node in a separate process.
 //
+// The package rejects other input that is known to crash the library: invalid paths and ports, a query
+// about the connection to a node that was added later, and two changes of the group at once.
+//
 // # Not promised
 //
 // DataDir is not locked, and two nodes that share it will corrupt it. There are no snapshots. The

@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestPageShowsTheProgram verifies that docs/sdk/manager.md contains the current source of the program.
+// TestPageShowsTheProgram verifies that docs/sdk/manager.md quotes the current source of the program.
 func TestPageShowsTheProgram(t *testing.T) {
 	page, err := os.ReadFile("../../docs/sdk/manager.md")
 	if err != nil {
@@ -34,8 +34,14 @@ func TestPageShowsTheProgram(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, program, _ := bytes.Cut(source, []byte("package main\n"))
-	if !bytes.Contains(page, append([]byte("```go\npackage main\n"), append(program, "```\n"...)...)) {
-		t.Error("docs/sdk/manager.md has another program: copy main.go from its package clause on")
+	_, excerpt, _ := bytes.Cut(page, []byte("```go\n"))
+	excerpt, _, found := bytes.Cut(excerpt, []byte("```"))
+	if !found {
+		t.Fatal("docs/sdk/manager.md has no Go code, want an excerpt of main.go")
+	}
+	for line := range bytes.Lines(excerpt) {
+		if string(line) != "// ...\n" && !bytes.Contains(source, line) {
+			t.Errorf("docs/sdk/manager.md has the line %q, want only lines of main.go", line)
+		}
 	}
 }

@@ -74,7 +74,8 @@ type Cluster struct {
 }
 
 // Open creates the pools for a connection string that lists the hosts of all members. It does not
-// wait for a connection. The string is parsed by [gausspgx.ParsePoolConfig].
+// wait for a connection. The string is parsed by [gausspgx.ParsePoolConfig]. Use [Options].TCPTimeout
+// instead of libpq's keepalives parameters, which are rejected.
 func Open(connString string, opts Options) (*Cluster, error) {
 	cfg, err := gausspgx.ParsePoolConfig(connString)
 	if err != nil {
@@ -162,9 +163,14 @@ func address(host *pgconn.FallbackConfig) string {
 	return net.JoinHostPort(host.Host, strconv.Itoa(int(host.Port)))
 }
 
-// Primary returns the pool for the primary. During a planned change, open transactions can finish. After a
-// failover, statements in progress fail. In both cases, new ones wait for the new primary. For database/sql, pass the pool to pgx's
-// stdlib.OpenDBFromPool.
+// Primary returns the pool for the primary. For database/sql, pass it to pgx's stdlib.OpenDBFromPool.
+//
+// During a planned change, open transactions can finish, unless they acquire a second connection. A connection
+// that stays acquired, as for LISTEN, is closed with the server. In a failover, statements in progress fail with
+// an error that matches [route.ErrMoved]. They may have committed, and database/sql does not repeat them.
+// In both cases, new statements wait for the new primary.
+//
+// If the reported primary is a standby, as when [Options].Managers is in the wrong order, new connections fail.
 func (c *Cluster) Primary() *pgxpool.Pool { return c.primary }
 
 // Standbys returns the pool for reads. Its connections are spread over the standbys that qualify.

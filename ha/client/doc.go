@@ -24,4 +24,8 @@
 // committed. In each case InTx then makes another commit, so that the outcome has reached the
 // synchronous standbys before it is reported. Transaction IDs cannot replace the token, because
 // servers reuse them after a crash or a failover.
+//
+// The token needs a round trip of its own on openGauss, and on a connection where a function has made its
+// transaction read-only or switched to a role that cannot write the token. The first such commit leaves a
+// harmless error in PostgreSQL's log.
 package client

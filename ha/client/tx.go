@@ -33,19 +33,24 @@ func (e *UnknownOutcomeError) Error() string {
 }
 
 // InTx runs fn in a transaction on the primary, and commits it if fn returns nil. The transaction
-// behaves as in [pgx.BeginFunc]: nothing runs in it before fn.
+// behaves as in [pgx.BeginFunc]: nothing runs in it before fn. So fn can lock tables before the snapshot
+// is taken, use SET TRANSACTION and savepoints, and change the role or search_path.
 //
-// After a lost connection, a change of primary, a serialization failure or a deadlock, InTx runs fn
-// again. So fn must have no effects outside the transaction, must not end the transaction itself,
-// and must not consume input that it cannot read again, such as a [pgx.CopyFromSource], an io.Reader
-// or a channel that was created outside fn.
+// After a lost connection (including pg_terminate_backend), a change of primary, a serialization failure
+// or a deadlock, InTx runs fn again, but not after a deadline of ctx or a timeout of the server. Therefore:
+//
+//   - fn must have no effects outside the transaction.
+//   - fn must create its own [pgx.CopyFromSource]. A retry that passes the same pointer to CopyFrom fails.
+//     An io.Reader or a channel that an earlier attempt has consumed is not detected.
+//   - fn must not commit. Tx.Commit fails. After a COMMIT statement, fn is not repeated, and any error is an
+//     unknown outcome. A commit through Tx.Conn is detected only if it leaves no transaction open.
 //
 // If InTx returns nil, the transaction has committed exactly once. After any error other than an
 // [*UnknownOutcomeError], it has not committed. With asynchronous replication, or if fn turns
 // synchronous_commit off, a later failover can still lose a committed transaction.
 //
 // Once COMMIT has been sent, InTx ignores ctx until the outcome is known, for at most twice
-// [Options].Wait.
+// [Options].Wait, because an interrupted commit could be visible on the primary but missing on its standbys.
 func (c *Cluster) InTx(ctx context.Context, fn func(pgx.Tx) error) error {
 	return c.InTxOptions(ctx, pgx.TxOptions{}, fn)
 }

@@ -93,6 +93,18 @@
 // except the member-specific ones (conf.IsMemberOwn, which include TLS). That requires a password;
 // without one the member gets the server's defaults. Config.Parameters apply in either case.
 //
+// # Behaviour of the server
+//
+//   - It ignores a promotion whose term does not exceed its current one.
+//   - A receiver needs over a second to start, which must not look like a failed primary. The engine queries
+//     the primary's role meanwhile.
+//   - It does not report pending restarts, so the engine compares pg_settings with the files.
+//   - It compares its data with an upstream's only when it tries to follow, so a rejoin first removes the marker
+//     of unused data. If the database turns out to be different, no WAL can have arrived, and the engine restores
+//     the marker if copying is forbidden.
+//   - A request to detach or to change the upstream at the wrong moment leaves a standby without a receiver for
+//     3 to 5 s, or delays a promotion by 20 s; see [Client.Lock].
+//
 // # Authentication
 //
 // The engine connects to its own server over the Unix socket as the operating system user, who is

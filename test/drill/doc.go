@@ -17,6 +17,16 @@
 //  3. a healthy primary is neither replaced nor restarted, and the WAL on disk stays bounded;
 //  4. the loss of a primary has the result that "gausskit status" predicted: a failover, or none.
 //
+// Each operation is mixed with one fault, which is injected before one of its commands or at a random time
+// after that command's start. No fault destroys a second copy of the data while an operation has given up the
+// first. The major upgrade comes last; it is undone once, and replaces the slot of a logical subscriber.
+//
+// The members run with a ttl of 16 s and a suspectAfter of 8 s, so that a busy machine causes no failover, and
+// the log shows each stall of the machine that exceeds a second. The status need not explain blocked writes for
+// one ttl after etcd restarts or the embedded store may have elected a leader, because etcd then extends all
+// leases, including those of dead managers. The prediction is not checked during operations that change it,
+// such as a pause or a restart.
+//
 // # The second oracle: ordinary events need no operator
 //
 // TestHealing plays events on stock clusters, which come from "gausskit init", keep its timing, and run
@@ -31,7 +41,9 @@
 // # Two hosts
 //
 // TestTwoHostsDrill plays the events in pairEvents on two hosts, which fence each other with fence_ipmilan. The first
-// oracle applies. In addition, each event limits which host may be powered off, and when writes may be acknowledged.
+// oracle applies. In addition, no host may write alone before its peer is off, the primary must win a link failure, and
+// a planned event must power nothing off. After a power loss, writes must resume within -resume plus the device's
+// measured time.
 //
 // # Commands
 //

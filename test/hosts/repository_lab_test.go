@@ -39,7 +39,7 @@ type shareLab struct {
 
 const archiveTimeout = 6 * time.Second
 
-var promisedLag = flag.Duration("promised-lag", 0, "the age of the recovery point that a -program before 0.6.0 promises, since it states none") // read-only
+var promisedLag = flag.Duration("promised-lag", 0, "the age of the recovery point that a -program before 0.6.0 promises, such as 20s, since it states none") // read-only
 
 // newShareLab starts a cluster and its application, and waits for the first backup. Like newLab, it may return nil.
 func newShareLab(t *testing.T, members int, repositoryKeys string, serverKeys ...string) *shareLab {
