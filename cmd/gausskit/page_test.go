@@ -174,11 +174,8 @@ func TestPageShowsRealOutput(t *testing.T) {
 	l := newLab(t)
 	l.records(night())
 	for mark, args := range map[string][]string{
-		"status":     {"status"},
-		"explain":    {"explain"},
-		"history":    {"history"},
-		"switchover": {"switchover", "--dry-run"},
-		"settings":   {"edit-config", "--set", "ttl=8s", "--dry-run"},
+		"explain":  {"explain"},
+		"settings": {"edit-config", "--set", "ttl=8s", "--dry-run"},
 	} {
 		block(t, mark, "```\n$ gausskit "+strings.Join(args, " ")+"\n"+l.shown(100, args...)+"```\n")
 	}
@@ -222,6 +219,9 @@ func TestOutputMatchesGoldenFiles(t *testing.T) {
 		width   int
 		args    []string
 	}{
+		"status":        {night(), 100, []string{"status"}},
+		"history":       {night(), 100, []string{"history"}},
+		"switchover":    {night(), 100, []string{"switchover", "--dry-run"}},
 		"list":          {night(), 80, []string{"list"}},
 		"list_narrow":   {wild, 80, []string{"list"}},
 		"list_clusters": {wild, 80, []string{"list", "--all"}},

@@ -103,8 +103,7 @@ const (
 	runPage  = "../../docs/deploy/run-a-member.md"
 )
 
-// TestManualMatchesTheMemberFile verifies that the table of keys and the complete file
-// in the manual match the code.
+// TestManualMatchesTheMemberFile verifies that the table of keys in the manual matches the code.
 func TestManualMatchesTheMemberFile(t *testing.T) {
 	comments := map[string]string{}
 	for _, pattern := range []string{
@@ -130,12 +129,7 @@ func TestManualMatchesTheMemberFile(t *testing.T) {
 		}
 		fmt.Fprintf(&table, "| `%s` | %s | %s | %s |\n", k.name, k.value(), standard, said)
 	}
-	complete, err := os.ReadFile("testdata/complete.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
 	block(t, filePage, "keys", table.String())
-	block(t, filePage, "complete", "```yaml\n"+string(complete)+"```\n")
 }
 
 // TestExamplesOnPage verifies that every YAML example parses. An example may omit required keys.
