@@ -13,7 +13,8 @@
 // errors. The second command runs the same test with Patroni, if Debian's package is installed.
 //
 // The package also tests the embedded store, the Go client, the proxy and the recipes of
-// docs/deploy/applications.md.
+// docs/deploy/applications.md. TestManualAsPrinted types the commands of the everyday tasks, and compares
+// their output with the manual's. It needs OLDPGBIN and PGBIN, as the upgrades below do.
 //
 // # Long versions
 //
