@@ -37,10 +37,12 @@ type Cluster struct {
 	Manager Manager `json:"manager"`
 	Install Install `json:"install"`
 	// TLS encrypts the traffic between instances. If it is nil, the traffic is unencrypted and the
-	// linter warns about that.
+	// linter warns about that. openGauss 6.0 ignores these certificates between instances, and uses them only for clients.
 	TLS *TLS `json:"tls,omitempty"`
 	// Clients are the networks from which users may log in with a password.
 	Clients []netip.Prefix `json:"clients,omitempty"`
+	// ClientsNeedTLS admits those users only with TLS. The servers need a certificate, from TLS or from their manager.
+	ClientsNeedTLS bool `json:"clientsNeedTLS,omitempty"`
 	// Params are additional postgresql.conf parameters, the same on all members.
 	Params map[string]string `json:"params,omitempty"`
 	// DSSParams are additional dss_inst.ini parameters, the same on all members.

@@ -163,6 +163,9 @@ func (c Cluster) Rules() []conf.HBARule {
 	}
 	for _, p := range c.Clients {
 		rule("all", p, "sha256")
+		if c.ClientsNeedTLS {
+			rules[len(rules)-1].Type = "hostssl"
+		}
 	}
 	return rules
 }

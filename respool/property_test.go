@@ -88,7 +88,8 @@ func releases() []release.Release {
 
 // expected reports whether a finding is a consequence of the description's own options.
 func expected(c respool.Cluster, f respool.Finding) bool {
-	return c.TLS == nil && f.Rule == 9 && f.Severity == respool.SeverityWarning
+	ignoresTLS := release.Of(release.V600, release.V601, release.V602).Has(c.Release)
+	return (c.TLS == nil || ignoresTLS) && f.Rule == 9 && f.Severity == respool.SeverityWarning
 }
 
 // TestGeneratedFilesHaveNoFinding verifies that the files generated from any description have no

@@ -131,6 +131,11 @@ func (l *linter) ssl() {
 					"specify the file, or set ss_enable_ssl off")
 			}
 		}
+		// Its library overwrites the certificate's name with an empty one (CBB, mes_func.c: mes_init_ssl).
+		if release.Of(release.V600, release.V601, release.V602).Has(l.in.Release) {
+			l.warn(n, n.guc(dms.ParamSSL), "has no effect in release "+l.in.Release.String()+": data pages cross the network in clear text",
+				"encrypt the network between the hosts, unless it is trusted")
+		}
 	}
 }
 

@@ -123,11 +123,11 @@ func TestInitRefusesUnusablePoolsAndSites(t *testing.T) {
 	dir := inOpenGaussDir(t)
 	const pool = "init --cluster orders -c member.yaml --data-dir lib/data --name m1 --storage /dev/sdb "
 	withoutStore(t, pool+"--programs og m1=127.0.0.1", exitUsage, "pass --programs")
-	withoutStore(t, pool+"--programs /og --tls m1=127.0.0.1", exitUsage, "cannot be combined with TLS")
+	withoutStore(t, pool+"--programs /og --dcf m1=127.0.0.1", exitUsage, "cannot be combined with DCF")
 	withoutStore(t, pool+"--programs /og m1=127.0.0.1 m2=localhost", exitUsage, "needs an IPv4 address")
 	withoutStore(t, pool+"--programs "+dir+" m1=127.0.0.1", exitError, "openGauss's CM package")
 	withoutStore(t, "init --cluster orders --programs /og --storage-trial .", exitRefused, "needs an empty directory")
-	withoutStore(t, "init --cluster orders --storage-trial pool --tls", exitUsage, "cannot be combined with --tls")
+	withoutStore(t, "init --cluster orders --storage-trial pool --dcf", exitUsage, "cannot be combined with --dcf")
 	withoutStore(t, "init --standby-of north.yaml s1=127.0.0.1", exitUsage, "takes no members")
 
 	withoutStore(t, "init --engine opengauss --cluster north -c north.yaml --data-dir lib/data m1=127.0.0.1", exitDone, "member m1")

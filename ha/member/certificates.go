@@ -54,6 +54,7 @@ type certificates struct {
 	log    *zap.Logger
 
 	renewalFailure atomic.Value // a string: why the certificate cannot be renewed, or ""
+	renewed        atomic.Bool  // the files have changed since the last check
 }
 
 func (p *certificates) run(ctx context.Context) {
@@ -64,7 +65,7 @@ func (p *certificates) run(ctx context.Context) {
 }
 
 // watch keeps the alarms about certificates current until ctx is done.
-// It checks every minute, more often during an alarm, after a reload, and when the server has started.
+// It checks every minute, more often during an alarm, after a reload or a renewal, and when the server has started.
 func (p *certificates) watch(ctx context.Context) {
 	var (
 		checked   *Config
@@ -78,7 +79,8 @@ func (p *certificates) watch(ctx context.Context) {
 	for {
 		c, up := p.config(), p.node.Status().Answers
 		failure, _ := p.renewalFailure.Load().(string)
-		if c != checked || up != wasUp || failure != reported || time.Since(checkedAt) >= interval {
+		renewed := p.renewed.Swap(false)
+		if changed := c != checked || up != wasUp || failure != reported; changed || renewed || time.Since(checkedAt) >= interval {
 			checked = c
 			checkedAt = time.Now()
 			wasUp = up
@@ -88,7 +90,11 @@ func (p *certificates) watch(ctx context.Context) {
 				found = append(found, servedCertificate(ctx, c.Address)...)
 			}
 			notice := min(defaultCertificateWarning, c.TLS.lifetime()/6) // halfway from the renewal to the expiry
-			expiring, expired := expiryWarnings(found, majorityTime(p.clock(), checkedAt), cmp.Or(time.Duration(c.CertificateWarning), notice))
+			notice = cmp.Or(time.Duration(c.CertificateWarning), notice)
+			now := majorityTime(p.clock(), checkedAt)
+			expiring, expired := expiryWarnings(found, now, notice)
+			groupExpiring, groupExpired := c.groupWarnings(now, notice)
+			expiring, expired = cmp.Or(expiring, groupExpiring), cmp.Or(expired, groupExpired)
 			p.node.Warn(ha.AlarmCertificateExpiring, cmp.Or(failure, expiring))
 			p.node.Warn(ha.AlarmCertificateExpired, expired)
 			interval = certificateInterval
@@ -119,6 +125,7 @@ func (p *certificates) renew(ctx context.Context) {
 		changed, err := p.config().issuer().judged(p.clock()).issue(time.Now())
 		if changed {
 			p.log.Info("updated this member's certificate or its trusted authorities")
+			p.renewed.Store(true)
 		}
 		text := ""
 		if err != nil {

@@ -40,6 +40,7 @@ func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(ho
 func (k *checker) exposedDatabase() {
 	c, values := k.c, k.c.ServerValues()
 	encrypts, _ := guc.Bool(values.Parameters["ssl"]) // the default is off
+	encrypts = encrypts || c.TLS.enabled()
 	switch {
 	case !encrypts:
 		k.add(true, "tls", "not set, so queries and replicated rows are sent in clear text, unless the server's own files turn ssl on")
@@ -48,7 +49,10 @@ func (k *checker) exposedDatabase() {
 	default:
 		k.add(!strings.HasPrefix(c.replicationParams()["sslmode"], "verify-"), "replication", "members do not verify each other's certificates")
 	}
-	k.add(encrypts && c.Engine == OpenGauss, "engine", "gs_ctl copies a database to a member in clear text, even with TLS")
+	k.add(encrypts && c.Engine == OpenGauss && !c.sharesStorage(), "engine", "gs_ctl copies a database to a member in clear text, even with TLS")
+	k.add(c.TLS.enabled() && c.sharesStorage(), "tls",
+		"does not cover DMS and DSS, which send data pages between the hosts in clear text; openGauss 6.0 cannot encrypt them")
+	k.add(c.TLS.enabled() && c.groupFile() != "" && !c.encryptsGroup(), serverParameter+"dcf_ssl", "is not on, so DCF sends the WAL in clear text")
 	for _, line := range values.Access {
 		if rule, ok := hba.Parse(line); ok && rule.AdmitsRemote() {
 			k.add(rule.Method() == "trust", "server.access", "%q admits clients without a password", rule)

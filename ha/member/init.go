@@ -222,7 +222,11 @@ func (f *initFile) planGroup() error {
 		"dcf_config: '" + dcf.ConfigOf(nodes...).Canonical() + "'",
 		"dcf_data_path: " + scalars(filepath.Join(dataDir, "dcf_data")),
 		"dcf_log_path: " + scalars(filepath.Join(dataDir, "dcf_log")),
-		"dcf_ssl: off    # on by default, which needs the server's certificates",
+	}
+	if f.TLS {
+		f.parameters = append(f.parameters, "dcf_ssl: on    # must be the same on all running servers")
+	} else {
+		f.parameters = append(f.parameters, "dcf_ssl: off    # on needs tls")
 	}
 	return nil
 }

@@ -22,8 +22,8 @@ import (
 
 // planPool adds the keys of a member on shared storage, and describes the instances of all members.
 func (f *initFile) planPool() error {
-	if f.Engine != OpenGauss || f.TLS || f.DCF || f.Adopt != "" {
-		return errors.New("shared storage needs the engine opengauss, and cannot be combined with TLS, DCF or an adoption")
+	if f.Engine != OpenGauss || f.DCF || f.Adopt != "" {
+		return errors.New("shared storage needs the engine opengauss, and cannot be combined with DCF or an adoption")
 	}
 	if len(f.Volumes) > 2 {
 		return fmt.Errorf("%d volumes: want one device for data, and optionally one for WAL", len(f.Volumes))
@@ -32,7 +32,7 @@ func (f *initFile) planPool() error {
 		return errors.New("shared storage needs the absolute path of openGauss's installation; pass --programs")
 	}
 	f.DataDir = filepath.Clean(cmp.Or(f.DataDir, DefaultDataDir))
-	f.pool = &poolsetup.Pool{Name: f.Cluster, Volumes: f.Volumes, Programs: filepath.Clean(f.Programs)}
+	f.pool = &poolsetup.Pool{Name: f.Cluster, Volumes: f.Volumes, Programs: filepath.Clean(f.Programs), TLS: f.TLS}
 	f.pool.Clients, _ = netip.ParsePrefix(cmp.Or(ownSubnet(f.self.Host), f.self.Host+"/32")) // the loop checks the address
 	for _, p := range f.peers {
 		address, err := netip.ParseAddrPort(fmt.Sprintf("%s:%d", p.Host, cmp.Or(f.Port, 5432)))
@@ -54,6 +54,7 @@ func (f *initFile) createInstances(ctx context.Context, path string, c *Config, 
 	}
 	cfg := c.opengauss()
 	cfg.Home, cfg.Password = f.pool.Programs, "Unused_1"
+	cfg.RootCert = "" // the manager creates that file
 	e, err := opengauss.New(cfg)
 	if err != nil {
 		return err
@@ -103,8 +104,12 @@ func (o InitOptions) trialFiles(dir string, secrets *secretsDir) (files []*initF
 
 // witnessText returns the file of a trial's witness.
 func (f *initFile) witnessText(dir string) string {
+	secret := "replication-password"
+	if f.TLS {
+		secret = storeSecretName
+	}
 	return fmt.Sprintf("cluster: %s\nname: witness\nwitness: true\nstore:\n  embedded:\n    peers: [%s]\n    secret: %s\n    dir: %s\n",
-		scalars(f.Cluster), scalars(f.Members...), f.secret("replication-password"), scalars(filepath.Join(dir, "witness", "store")))
+		scalars(f.Cluster), scalars(f.Members...), f.secret(secret), scalars(filepath.Join(dir, "witness", "store")))
 }
 
 // initTrial writes the files of a trial beside that of its first member, which it writes last.

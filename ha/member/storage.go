@@ -78,6 +78,9 @@ func (c *Config) sharedConfig(db opengauss.Config) (opengauss.SharedConfig, erro
 	if err != nil {
 		return opengauss.SharedConfig{}, c.origin.problem("storage.dssHome", "%v", err)
 	}
+	if c.TLS.enabled() {
+		cfg.CertFile = c.issuedFile()
+	}
 	if c.SharedStorage != nil {
 		c.SharedStorage(&cfg)
 	}

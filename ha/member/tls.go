@@ -30,7 +30,7 @@ type ClusterTLS struct {
 	// always has the host of address, localhost and 127.0.0.1.
 	Names []string `json:"names,omitempty" yaml:"names,omitempty"`
 	// Lifetime is how long the member's certificate is valid, at least 1 min. It is renewed after two thirds
-	// of that time. Default 365d.
+	// of that time. Unless this is set, a server with dcf_ssl gets ten years. Default 365d.
 	Lifetime ha.Duration `json:"lifetime,omitempty" yaml:"lifetime,omitempty"`
 }
 
@@ -58,10 +58,15 @@ func withDefaults(given, defaults map[string]string) map[string]string {
 
 // withTLSParameters adds the server parameters that the tls section implies.
 func (c *Config) withTLSParameters(given map[string]string) map[string]string {
-	if !c.TLS.enabled() {
+	if !c.TLS.enabled() || c.sharesStorage() { // see SharedConfig.CertFile
 		return given
 	}
-	return withDefaults(given, map[string]string{"ssl": "on", "ssl_cert_file": c.issuedFile(), "ssl_key_file": c.issuedFile()})
+	implied := map[string]string{"ssl": "on", "ssl_cert_file": c.issuedFile(), "ssl_key_file": c.issuedFile()}
+	if c.encryptsGroup() {
+		implied["ssl_cert_file"], implied["ssl_key_file"] = c.groupFile(), c.groupFile()
+		implied["ssl_ca_file"] = c.trustedFile()
+	}
+	return withDefaults(given, implied)
 }
 
 // replicationParams returns replication.params with the values that the tls section implies.
@@ -105,8 +110,6 @@ func (k *checker) clusterTLS() {
 		k.add(net.ParseIP(name) == nil && !certificateName.MatchString(name),
 			fmt.Sprintf("tls.names[%d]", i), "%q: want a host name or an IP address, without a port", name)
 	}
-	k.add(c.Settings.Arbitration != ha.ArbitrationGrant, "tls",
-		"is not supported with settings.arbitration %v, which has its own connections and certificates", c.Settings.Arbitration)
 	for name := range c.withTLSParameters(nil) {
 		_, given := c.Server.Parameters[name]
 		k.add(given, serverParameter+name, "cannot be combined with tls, which sets it; remove one of them")

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/format/guc"
 )
 
 // tlsCheck finds out whether the tls section works with this member's files and the running servers.
@@ -21,18 +23,40 @@ type tlsCheck struct {
 	name     ha.MemberID
 	tls      ClusterTLS
 	rootCert string // replication.params.sslrootcert
+	shared   bool   // the manager does not write the server's configuration
 	issuer   issuer
 	host     localHost
 	status   statusReader
 }
 
 func (c *Config) tlsCheck() tlsCheck {
-	return tlsCheck{name: c.Name, tls: c.TLS, rootCert: c.Replication.Params["sslrootcert"], issuer: c.issuer(), host: c.host(), status: c.statusReader()}
+	return tlsCheck{
+		name: c.Name, tls: c.TLS, rootCert: c.Replication.Params["sslrootcert"], shared: c.sharesStorage(),
+		issuer: c.issuer(), host: c.host(), status: c.statusReader(),
+	}
 }
 
 // obstacle returns a problem if a start with the tls section would stop replication.
 func (k tlsCheck) obstacle(ctx context.Context) *Problem {
-	return cmp.Or(k.distrustsAuthority(), k.skippedOptional(ctx))
+	return cmp.Or(k.distrustsAuthority(), k.replacesOwnCertificate(), k.skippedOptional(ctx))
+}
+
+// replacesOwnCertificate returns a problem if an instance on shared storage has a certificate of its own, which
+// its clients and the other instances may verify.
+func (k tlsCheck) replacesOwnCertificate() *Problem {
+	if !k.tls.enabled() || !k.shared {
+		return nil
+	}
+	path := filepath.Join(k.host.dataDir, "postgresql.conf")
+	file, _ := conf.Load(path) // the engine reports an unreadable file
+	if file == nil {
+		return nil
+	}
+	ssl, _ := file.Get("ssl")
+	if on, _ := guc.Bool(ssl.Value); !on {
+		return nil
+	}
+	return k.host.origin.problem("tls", "cannot be combined with ssl = on in %s, whose certificate it would replace; remove one of them", path)
 }
 
 // distrustsAuthority returns a problem if replication.params overrides tls.ca with a file that lacks the cluster's authority.
@@ -63,6 +87,9 @@ func (k tlsCheck) skippedOptional(ctx context.Context) *Problem {
 	}
 	if _, err := serverChain(ctx, k.host.address); !errors.Is(err, errNoTLS) {
 		return nil
+	}
+	if k.shared {
+		return k.host.origin.problem("tls", "the running server has no TLS yet; run gausskit stop first, as in docs/deploy/security.md#dcf-and-shared-storage")
 	}
 	return k.host.origin.problem("tls", "the running server has no TLS yet, so requiring it would stop replication; "+
 		"first set tls.optional on all members, as in docs/deploy/security.md#turn-on-tls-in-a-running-cluster")

@@ -65,6 +65,8 @@ type issuer struct {
 	dir         string
 	issuedFile  string
 	trustedFile string
+	groupFile   string // empty without DCF
+	dataDir     string
 	account     func() (engine.Account, error) // the owner of the files
 	origin      *origin
 	doubt       *clocks.Verdict // nil if the clock is trusted
@@ -73,7 +75,7 @@ type issuer struct {
 func (c *Config) issuer() issuer {
 	return issuer{
 		tls: c.TLS, names: c.certificateNames(), account: c.host().account, origin: c.origin,
-		dir: c.runDir(), issuedFile: c.issuedFile(), trustedFile: c.trustedFile(),
+		dir: c.runDir(), issuedFile: c.issuedFile(), trustedFile: c.trustedFile(), groupFile: c.groupFile(), dataDir: c.DataDir,
 	}
 }
 
@@ -149,6 +151,14 @@ func (i issuer) issue(now time.Time) (changed bool, err error) {
 		err := atomicfile.Write(path, text, 0o600, as.Owner)
 		changed = changed || err == nil
 		return err
+	}
+	if i.groupFile != "" {
+		if err := i.recordLoaded(as.Owner); err != nil {
+			return false, fmt.Errorf("member: cannot save the certificate: %w", err)
+		}
+		if changed, err = i.forGroup().issue(now); err != nil {
+			return changed, err
+		}
 	}
 	if err := write(i.trustedFile, trusted); err != nil {
 		return changed, fmt.Errorf("member: cannot save the certificate: %w", err)

@@ -42,6 +42,9 @@ type SharedConfig struct {
 	// Unfenced states that the volumes are plain files, which do not support host registration. The
 	// engine then neither registers nor fences hosts. See ha.Config.Fencer.
 	Unfenced bool
+	// CertFile, if set, is a PEM file of mode 0600 with a certificate and its key. The server then offers TLS to clients,
+	// whatever postgresql.conf says, and reads the file for each connection. DMS and DSS stay unencrypted.
+	CertFile string
 	// SystemID returns the system identifier of the database on the storage. Default: read
 	// pg_control from the data volume group, without a server. The default is always used if the
 	// cluster is one of a pair (ss_disaster_mode).

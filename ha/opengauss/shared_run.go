@@ -147,6 +147,7 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 	if mode != runAlone {
 		args = append(args, "-z", string(mode))
 	}
+	args = append(args, e.cfg.tlsOptions()...)
 	cmd := e.command(filepath.Join(e.db.programs.current().Home, "bin", gsproc.Program), args...)
 	cmd.Dir = e.db.cfg.DataDir
 	e.db.noteStart()
@@ -163,6 +164,15 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 		srv, err := gsproc.Find(e.db.cfg.DataDir)
 		return srv.PID != 0, err
 	})
+}
+
+// tlsOptions returns the server's arguments for CertFile. DMS must not use that file: in 6.0 it would claim to encrypt and
+// not do so (CBB, mes_func.c: mes_init_ssl), and other releases would keep the certificate until it has expired.
+func (cfg *SharedConfig) tlsOptions() []string {
+	if cfg.CertFile == "" {
+		return nil
+	}
+	return []string{"-c", "ssl=on", "-c", "ssl_cert_file=" + cfg.CertFile, "-c", "ssl_key_file=" + cfg.CertFile, "-c", "ss_enable_ssl=off"}
 }
 
 // environment returns the servers' environment. It tells them where to find dssserver, the socket,

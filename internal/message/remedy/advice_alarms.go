@@ -490,13 +490,15 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "certificate-expiring",
-		messages: []string{"certificate expires soon: …"},
-		do:       "Replace the files on MEMBER, then reload its manager with `systemctl reload gausskit-member` or SIGHUP.",
+		messages: []string{"certificate expires soon: …", "DCF reads certificates only when the server starts"},
+		do: "Replace the files on MEMBER, then reload its manager with `systemctl reload gausskit-member` or SIGHUP. If the alarm names DCF, run " +
+			"`gausskit restart MEMBER` instead.",
 	},
 	{
 		code:     "certificate-expired",
 		messages: []string{"certificate has expired: …"},
-		do:       "Replace the files on MEMBER now, then reload its manager with `systemctl reload gausskit-member` or SIGHUP.",
+		do: "Replace the files on MEMBER now, then reload its manager with `systemctl reload gausskit-member` or SIGHUP. If the alarm names DCF, run " +
+			"`gausskit restart MEMBER` instead.",
 	},
 	{
 		code:     "majority-lost",

@@ -25,6 +25,7 @@ type Pool struct {
 	// Trial means that all instances share this machine, and that the volumes are files to create.
 	Trial   bool
 	Clients netip.Prefix // the network whose clients may log in with a password
+	TLS     bool         // those clients must use TLS
 
 	Programs string // the installation
 	Release  release.Release
@@ -61,7 +62,7 @@ func (p *Pool) cluster() respool.Cluster {
 		Name: p.Name, Release: p.Release, Data: "data", Storage: respool.StorageShared,
 		Groups:  []respool.Group{{Name: "data", Volume: p.Volumes[0]}},
 		Manager: respool.Manager{Kind: respool.ManagerNodes},
-		Clients: []netip.Prefix{p.Clients},
+		Clients: []netip.Prefix{p.Clients}, ClientsNeedTLS: p.TLS,
 		Install: respool.Install{
 			Home: p.Programs, User: p.Account.Name, OS: p.Account.Name, Init: []string{"--locale=C", "--encoding=UTF8"},
 			Logs: filepath.Join(DSSHome(first), "log"), Root: p.Account.HomeOr(filepath.Dir(first)),
