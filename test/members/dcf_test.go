@@ -16,13 +16,14 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/network/certificate"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // newGroup starts three hosts with the manual's command for DCF. It returns nil if the test has run
 // in another process.
-func newGroup(t *testing.T) *site {
+func newGroup(t *testing.T, flags ...string) *site {
 	t.Helper()
 	home := os.Getenv("GAUSSHOME")
 	if _, err := os.Stat(filepath.Join(home, "lib", "libdcf.so")); home == "" || err != nil {
@@ -43,25 +44,26 @@ func newGroup(t *testing.T) *site {
 	s.WriteFile(s.Path("secrets/app-password"), "Of_the_app1\n", 0o600)
 	command := fixture.Commands(t, "opengauss/dcf.md", "gausskit init", "10.77.0.1", "10.77.0.", "/opt/opengauss", home)[0]
 	for _, h := range s.Hosts {
-		s.Expect(h, 0, "member "+h.Name, append(command, "--data-dir", h.Data)...)
+		s.Expect(h, 0, "member "+h.Name, slices.Concat(command, flags, []string{"--data-dir", h.Data})...)
 	}
 	s.Start(s.Hosts...)
 	s.openAdmin(s.Hosts[0])
 	return s
 }
 
-// TestRealDCFMemberFile runs the member file of "gausskit init --dcf" with real servers, under a writer.
+// TestRealDCFMemberFile runs the member file of "gausskit init --dcf --tls" with real servers, under a writer.
 // The hosts' directories differ, so the file that the leader sends to its followers is wrong for them.
 func TestRealDCFMemberFile(t *testing.T) {
-	s := newGroup(t)
+	s := newGroup(t, "--tls")
 	if s == nil {
 		return
 	}
-	leader := s.wholeGroup()
-	var err error
-	s.app, err = gausspgx.ParseConfig(fixture.AppURL("Of_the_app1", 1, s.Hosts...))
-	s.Must(err)
+	leader, rootCert := s.wholeGroup(), s.Path("cluster-ca.crt")
+	s.CreateTables()
+	s.app = s.verifyingApp(rootCert, s.Hosts...)
 	w := s.StartWriter("the application", s.Table(s.app, "t"), 20*time.Millisecond, 2*time.Second)
+	s.refusesPlainText(leader)
+	s.renewCertificates(rootCert, leader)
 
 	s.Expect(leader, 0, "", "edit-config", "-y", "-p", "work_mem=8MB")
 	next := s.Others(leader)[0]
@@ -78,6 +80,10 @@ func TestRealDCFMemberFile(t *testing.T) {
 
 	s.Expect(leader, 0, "", "edit-config", "-y", "-p", "max_files_per_process=900")
 	s.awaitPending(1) // one follower receives such a change first
+	authority, err := certificate.NewHostAuthority("next", time.Now())
+	s.Must(err)
+	s.WriteFile(rootCert, s.ReadFile(rootCert)+string(authority.Cert), 0o600)
+	s.AwaitStatus(s.admin, "the request for a restart", alarmSays("tls.ca has changed"))
 	s.Expect(leader, 0, "", "edit-config", "-y", "--restart")
 	w.Verify("a rolling restart")
 	leader = s.wholeGroup()
@@ -87,8 +93,27 @@ func TestRealDCFMemberFile(t *testing.T) {
 	w.Verify("without the leader's host")
 	s.Boot(leader)
 	leader = s.wholeGroup()
+	s.sendRow(s.Others(leader)[0], "a confidential row", false)
+
+	s.ChangeTables()
+	s.Exec(s.app, "CREATE UNLOGGED TABLE scratch AS SELECT 1 AS n")
+	s.stopCluster(s.Hosts...)
+	for _, h := range s.Hosts { // only a stopped group can change dcf_ssl
+		s.wantShutDown(os.DirFS(h.Data+"/global"), h.Name)
+		s.WriteFile(h.File, s.Replace(s.ReadFile(h.File), "dcf_ssl: on", "dcf_ssl: off"), 0o644)
+	}
+	s.rebootStopped()
+	s.startCluster(leader)
+	w.Verify("a stop and a start")
+	leader = s.wholeGroup()
+	s.Expect(leader, 0, "DCF sends the WAL in clear text", "member", "--check")
+	s.sendRow(s.Others(leader)[0], "a public row", true)
 	w.Stop()
-	s.Expect(leader, 0, "", "verify")
+	s.CheckTables()
+	if out, _ := s.Gausskit(leader, "sql", "-d", "orders", "TABLE scratch"); !strings.Contains(out, "(0 rows)") {
+		t.Errorf("the unlogged table has %q, want it empty, as the plan of the stop says", out)
+	}
+	s.Expect(leader, 0, "", "verify", "--database", "orders")
 }
 
 // TestRealDCFMinority follows the manual's runbook for a lost majority.

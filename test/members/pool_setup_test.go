@@ -32,13 +32,15 @@ type pool struct {
 	*site
 	omm  *user.User
 	base string // holds the installations, the instances and the volumes
+	// rootCert verifies the servers. It is empty without TLS.
+	rootCert string
 }
 
 // newPool follows the manual's steps up to the start of the managers. It returns nil if the test has
 // run in another process.
 func newPool(t *testing.T) *pool {
 	t.Helper()
-	p := newTrial(t)
+	p := newTrial(t, false)
 	if p != nil {
 		p.moveToHosts()
 	}
@@ -46,7 +48,7 @@ func newPool(t *testing.T) *pool {
 }
 
 // newTrial is like newPool, but leaves the instances on one machine, as "gausskit init --storage-trial" creates them.
-func newTrial(t *testing.T) *pool {
+func newTrial(t *testing.T, secure bool) *pool {
 	t.Helper()
 	home := os.Getenv("GAUSSHOME")
 	if _, err := os.Stat(filepath.Join(home, "bin", "dssserver")); home == "" || err != nil || gaussdbsim.IsIn(home) {
@@ -71,6 +73,10 @@ func newTrial(t *testing.T) *pool {
 	if cache != "" {
 		p.base = filepath.Join(cache, "members") // the instances' files contain absolute paths
 	}
+	if secure {
+		p.base += "-tls"
+		p.rootCert = p.base + "/cluster-ca.crt"
+	}
 	for _, h := range p.Hosts {
 		h.Dir = filepath.Join(p.base, h.Name)
 		h.Data = h.Dir + "/data"
@@ -93,6 +99,10 @@ func newTrial(t *testing.T) *pool {
 // moveToHosts gives the instances their hosts' addresses. The plan and the linter accept plain files
 // on one machine only, because DSS locks them with a local file. These hosts share that file.
 func (p *pool) moveToHosts() {
+	kind := "host"
+	if p.rootCert != "" {
+		kind = "hostssl"
+	}
 	move := strings.NewReplacer("0:127.0.0.1:", "0:"+p.Hosts[0].Addr+":", "1:127.0.0.1:", "1:"+p.Hosts[1].Addr+":",
 		"listen_addresses = 'localhost'", "listen_addresses = '*'", "port = 5532", "port = 5432")
 	for _, h := range p.Hosts {
@@ -100,7 +110,7 @@ func (p *pool) moveToHosts() {
 			p.WriteFile(file, move.Replace(p.ReadFile(file)), 0o600)
 		}
 		for name, line := range map[string]string{
-			"pg_hba.conf":     "host all all 10.77.0.0/24 sha256",
+			"pg_hba.conf":     kind + " all all 10.77.0.0/24 sha256",
 			"postgresql.conf": "unix_socket_directory = '.'", // OM also sets a directory, which is then not the manager's run directory
 		} {
 			file := filepath.Join(h.Data, name)
@@ -125,6 +135,9 @@ func (p *pool) writeMemberFile(h *host) {
 		"name: m1", "name: "+h.Name, "10.77.0.11:5432", h.Address(), "/srv/dn", h.Data, "/opt/opengauss", h.Data+".app",
 		"/srv/dss", fmt.Sprintf(`%s.dss, plainFiles: true, fence: {run: [/bin/sh, -c, 'test -e %s/$GAUSSKIT_TARGET.off']}`, h.Data, p.Dir),
 		`"10.77.0.1:2379", "10.77.0.2:2379", "10.77.0.3:2379"`, `"10.77.0.254:2379"`, "/etc/gausskit/replication-password", password))
+	if p.rootCert != "" {
+		p.Configure(h, fmt.Sprintf("%s\ntls:\n  authority: %s/secrets/authority.pem\n  ca: %s\n", p.ReadFile(h.File), p.base, p.rootCert))
+	}
 	p.MustRun(exec.Command("chown", "omm:", password, h.File))
 }
 
@@ -133,6 +146,9 @@ func (p *pool) createInstances(home string) {
 	steps := strings.NewReplacer("/srv/pool", p.base, "/opt/opengauss", home).Replace(fixture.Example(p, poolPage, "gausskit init --storage-trial"))
 	lines := strings.Split(steps, "\n")
 	cmd := exec.CommandContext(p.Context(), p.Program, strings.Fields(lines[0])[1:]...)
+	if p.rootCert != "" {
+		cmd.Args = append(cmd.Args, "--tls")
+	}
 	cmd.Stderr = p.Output()
 	out, err := cmd.Output()
 	if p.Must(err); !strings.Contains(string(out), lines[1]) {

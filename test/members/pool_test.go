@@ -12,14 +12,17 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/dss/volume"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
@@ -71,6 +74,7 @@ func allPoolEvents() []poolEvent {
 			}
 			p.Start(primary)
 		}},
+		{"add-fence", func(p *pool, _ *fixture.Writer, primary, standby *host) { p.addFence(primary, standby) }},
 		{"lose-store", func(p *pool, w *fixture.Writer, primary, _ *host) {
 			p.store.Stop()
 			until := p.Now() + 3*ha.DefaultTTL
@@ -94,10 +98,10 @@ func allPoolEvents() []poolEvent {
 	}
 }
 
-// TestRealSharedStorage runs the manual's trial, and then its member file on two hosts, with real gaussdb and dssserver
+// TestRealSharedStorage runs the manual's trial with TLS, and then its member file on two hosts, with real gaussdb and dssserver
 // processes under a writer. After each event, both members must have all acknowledged rows.
 func TestRealSharedStorage(t *testing.T) {
-	p := newTrial(t)
+	p := newTrial(t, true)
 	if p == nil {
 		return
 	}
@@ -106,10 +110,12 @@ func TestRealSharedStorage(t *testing.T) {
 	p.Start(p.Hosts...)
 	primary := p.healthy()
 	p.checkDiscovery(primary)
-	var err error
-	p.app, err = gausspgx.ParseConfig(fixture.AppURL("Of_the_app1", 1, p.Hosts...))
-	p.Must(err)
+	p.Engine, p.Tables = fixture.OpenGauss, untidy.Gauss{Database: "orders", SharedStorage: true, OneDatabase: true}
+	p.CreateTables()
+	p.app = p.verifyingApp(p.rootCert, p.Hosts...)
 	w := p.StartWriter("the application", p.Table(p.app, "t"), 20*time.Millisecond, 2*time.Second)
+	p.refusesPlainText(primary)
+	p.renewCertificates(p.rootCert, primary)
 	for _, e := range allPoolEvents() {
 		if *poolEvents != "" && !slices.Contains(strings.Split(*poolEvents, ","), e.name) {
 			continue
@@ -123,10 +129,31 @@ func TestRealSharedStorage(t *testing.T) {
 		blocked, _ := w.Blocked()
 		p.Note("%s blocked writes for %.1f s", e.name, blocked.Seconds())
 	}
-	p.Expect(primary, 0, primary.Name+" passed", "verify", "--quick")
-	p.Expect(primary, 0, primary.Name+" passed", "verify")
-	w.Stop()
-	p.findDamage(primary)
+	p.Expect(primary, 0, "does not cover DMS and DSS", "member", "--check")
+	p.sendRow(p.Others(primary)[0], "a public row", true)
+	// An unoptimized server takes 15 s for the catalogs of each database.
+	p.Expect(primary, 0, primary.Name+" passed", "verify", "--quick", "--database", "orders")
+	p.Expect(primary, 0, primary.Name+" passed", "verify", "--database", "orders", "--table", "public.t", "--table", "untidy.near_segmentparts")
+	p.findDamage(w, primary)
+}
+
+// addFence loses the primary while the standby cannot fence it. The restart of the standby's manager with a fence program must
+// not wait for its blocked server.
+func (p *pool) addFence(primary, standby *host) {
+	complete := p.ReadFile(standby.File)
+	p.WriteFile(standby.File, regexp.MustCompile(`, fence: {.*?]}`).ReplaceAllString(complete, ""), 0o600)
+	p.Restart(standby)
+	p.AwaitOutput(standby, 0, "", "status")
+	p.cutPower(primary)
+	p.AwaitStatus(p.admin, "the failure to fence", alarmSays("cannot be fenced"))
+	p.WriteFile(standby.File, complete, 0o600)
+	began := p.Now()
+	p.Restart(standby)
+	if took := p.Now() - began; took > 20*time.Second {
+		p.Errorf("the restart of the manager took %v, want it not to wait for a timeout", took)
+	}
+	p.sharedPrimary(primary, 0)
+	p.boot(primary)
 }
 
 // createApplication creates the role app and its database.
@@ -152,20 +179,23 @@ func (p *pool) checkDiscovery(primary *host) {
 // findDamage stops the cluster and changes a row on the volume. After the next start, which must keep
 // all other data, "gausskit verify" must not pass. With DMS, the standby panics when it reads the
 // page (bufmgr.cpp: ReadBuffer_common_ReadBlock), so the check is incomplete.
-func (p *pool) findDamage(primary *host) {
+func (p *pool) findDamage(w *fixture.Writer, primary *host) {
 	const marker = "this row is going to be damaged"
 	p.Exec(p.app, "CREATE TABLE victim AS SELECT upper('"+marker+"') AS words")
-	p.Expect(primary, 0, "CHECKPOINT", "sql", "CHECKPOINT") // otherwise recovery may write the page again
-	rows := p.Rows(p.Table(p.app, "t"))
-	p.Stop(syscall.SIGTERM, p.Others(primary)...)
-	p.Stop(syscall.SIGTERM, primary)
+	p.ChangeTables()
+	p.stopCluster(p.Hosts...)
+	data, err := volume.OpenGroup(p.base + "/volumes/data")
+	p.Must(err)
+	p.wantShutDown(data.FS(), "the pool")
+	p.Must(data.Close())
 	p.overwrite(p.base+"/volumes/data", strings.ToUpper(marker))
-	p.Start(p.Hosts...)
-	primary = p.sharedPrimary(nil, 1)
-	if now := p.Rows(p.Table(p.app, "t")); !slices.Equal(now, rows) {
-		p.Errorf("after the restart the table has %d rows, want %d", len(now), len(rows))
-	}
-	p.Expect(primary, 4, primary.Name+" incomplete", "verify")
+	p.rebootStopped()
+	p.startCluster(primary)
+	w.Verify("a stop and a start")
+	w.Stop()
+	p.wantPrimary(primary)
+	p.CheckTables()
+	p.Expect(primary, 4, primary.Name+" incomplete", "verify", "--database", "orders", "--table", "public.victim")
 }
 
 // overwrite damages every occurrence of a text in a volume.
@@ -241,7 +271,7 @@ func (p *pool) wantPrimary(want *host) {
 // checkStandby checks that the standby can read every acknowledged row.
 func (p *pool) checkStandby(w *fixture.Writer, standby *host) {
 	p.Helper()
-	server, err := gausspgx.ParseConfig("postgres://app:Of_the_app1@" + standby.Address() + "/orders?sslmode=disable&connect_timeout=5")
+	server, err := gausspgx.ParseConfig("postgres://app:Of_the_app1@" + standby.Address() + "/orders?sslmode=require&connect_timeout=5")
 	p.Must(err)
 	acks := w.Ledger.Snapshot()
 	rows := p.Rows(testbed.NewLoyalClient(server, "t", nil, p.Now))

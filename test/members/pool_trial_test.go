@@ -10,10 +10,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -52,8 +52,10 @@ func (p *pool) tryOnOneMachine() {
 	second := fixture.Without(members, first)[0]
 	trial.Expect(first, 0, "data", "volume", "info", "data")
 	trial.createApplication(first)
-	app, err := gausspgx.ParseConfig(fixture.AppURL("Of_the_app1", 1, members...))
-	p.Must(err)
+	if rules := p.ReadFile(first.Data + "/pg_hba.conf"); !strings.Contains(rules, "\nhostssl") {
+		p.Errorf("pg_hba.conf has no hostssl rule for clients:\n%s", rules)
+	}
+	app := trial.verifyingApp(p.rootCert, members...)
 	w := trial.StartWriter("the application of the trial", trial.Table(app, "trial"), 50*time.Millisecond, 2*time.Second)
 
 	trial.Expect(first, 0, "", "switchover", "-y")
@@ -71,11 +73,14 @@ func (p *pool) tryOnOneMachine() {
 	trial.Start(second)
 	healthy()
 	w.Stop()
+	trial.Stop(syscall.SIGTERM, second)
+	// A signal would now stop the primary during a reform, which hangs until the timeout.
+	trial.Expect(first, 0, "the cluster is stopped", "stop", "-y")
 	trial.Stop(syscall.SIGTERM, trial.Hosts...)
 	trial.Note("the trial has stopped")
 	for _, h := range members {
 		if pid, err := h.ReadPID(); err == nil && syscall.Kill(pid, 0) == nil {
-			p.Errorf("the server of %s still runs, want it stopped with its manager", h)
+			p.Errorf("the server of %s still runs, want it stopped", h)
 		}
 	}
 }
