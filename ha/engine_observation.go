@@ -55,7 +55,7 @@ type Observation struct {
 	Answers  bool      `json:"answers"`            // the server responded to a query
 	Role     Role      `json:"role"`               // the server's current role, or its last role if it is stopped
 	Writable bool      `json:"writable"`           // the server could acknowledge a commit
-	Clean    bool      `json:"clean"`              // shut down cleanly; LSN is the exact end of its WAL
+	Clean    bool      `json:"clean"`              // shut down cleanly; LSN is the exact end of its WAL, unless a DCF leader is still exiting
 	SystemID string    `json:"systemId,omitempty"` // identifies the database; the same on all members
 	Timeline uint32    `json:"timeline"`
 	// Unserved is true if this engine's Init created the data and no client can have written to it,

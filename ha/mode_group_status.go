@@ -46,6 +46,9 @@ func (d groupArbiter) groupStatus() GroupStatus {
 	if d.state == StateHeld && d.stopper.stopObserved() && d.held() {
 		st.Held, st.Exact = d.heldFor(), o.Clean
 	}
+	if d.state == StateHeld && d.c.Pause.Stopped && st.Held == "" {
+		st.Exact = o.Clean // see awaitsLeader
+	}
 	if d.state == StateRebuilding && d.groupMemory.Mark != "" && d.stopper.stopObserved() {
 		st.Held = d.groupMemory.Mark
 	} else if d.state == StateStandby && d.groupMemory.Ask != "" && o.Running {

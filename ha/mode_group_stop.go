@@ -4,7 +4,7 @@
 package ha
 
 // This file implements the stop of a whole DCF group; see decide_cluster_stop.go. The leader stops first, because its
-// last commits need the followers. They stop right after it, usually before their election timeout. A member that is
+// last checkpoint needs the followers. They stop right after that, usually before their election timeout. A member that is
 // elected nevertheless stops at once. At the start, all servers start, and the group elects any of them.
 
 // whileStopped returns the trigger of a member whose cluster is stopped.
@@ -18,11 +18,21 @@ func (d groupArbiter) whileStopped() Trigger {
 			return t
 		}
 	case StateStandby:
-		if o.Running && !o.Writable && !d.held() && d.awaitsLastWAL() {
+		if o.Running && !o.Writable && !d.held() && d.awaitsLeader() {
 			return TriggerSteady
 		}
 	}
 	return TriggerHeld
+}
+
+// awaitsLeader reports whether the leader has yet to write its last checkpoint. The followers do not wait until its
+// server has exited, because they would elect another leader in that time.
+func (d groupArbiter) awaitsLeader() bool {
+	if !d.awaitsLastWAL() {
+		return false
+	}
+	leader := &d.c.Member(d.c.Reign.Holder).Status
+	return leader.State != StateHeld || !leader.Group.Exact
 }
 
 // finishStartForOlderLeader ends the pause of a start if the group has elected a member whose manager cannot do that.

@@ -168,6 +168,16 @@ func (mo *monitor) observeLeader(ctx context.Context, o *ha.Observation) error {
 	return nil
 }
 
+// leavesGroup reports whether a leader that the engine is stopping has written its last checkpoint. It then stops DCF,
+// and exits only 5 s later (xlog.cpp: ShutdownXLOG), which exceeds the followers' election timeout.
+func (mo *monitor) leavesGroup(ctx context.Context, pid int) bool {
+	if _, stopping := mo.seen.phase(pid); !mo.cfg.DCF || pid == 0 || !stopping {
+		return false
+	}
+	d, err := mo.control.read(ctx)
+	return err == nil && d.State == ControlShutDown
+}
+
 // groupRoles maps DCF roles to those of package ha.
 var groupRoles = map[dcf.Role]ha.GroupRole{ // read-only
 	dcf.RoleLeader: ha.GroupLeader, dcf.RoleFollower: ha.GroupFollower, dcf.RoleLogger: ha.GroupLogger, dcf.RolePassive: ha.GroupPassive,

@@ -66,7 +66,8 @@ func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 		return o, mo.failed("observe", err)
 	}
 	var problems []string
-	if srv.PID != 0 {
+	o.Clean = mo.leavesGroup(ctx, srv.PID)
+	if srv.PID != 0 && !o.Clean {
 		seen, written := o, mo.managed.assumed.written.Load()
 		err := mo.observeServer(ctx, srv.PID, &seen)
 		if err == nil {
