@@ -179,13 +179,35 @@ func TestGroupHistoryDoesNotShowAFork(t *testing.T) {
 		history []TermEntry
 		want    bool
 	}{
-		"an ordinary election": {Cluster{}, []TermEntry{elected}, false},
-		"a new group":          {Cluster{MinorityRev: 1, Minority: Minority{Founding: true}}, nil, false},
-		"minority mode":        {Cluster{MinorityRev: 1, Minority: Minority{Step: MinorityDone}}, []TermEntry{elected}, true},
-		"a restore":            {Cluster{}, []TermEntry{restored, elected}, true},
+		"an ordinary election":     {Cluster{}, []TermEntry{elected}, false},
+		"a new group":              {Cluster{MinorityRev: 1, Minority: Minority{Founding: true}}, nil, false},
+		"minority mode":            {Cluster{MinorityRev: 1, Minority: Minority{Step: MinorityDone}}, []TermEntry{elected}, true},
+		"an earlier minority mode": {Cluster{}, []TermEntry{{Reign: Reign{Elected: 1002, Cause: causeMinority}}, elected}, true},
+		"a restore":                {Cluster{}, []TermEntry{restored, elected}, true},
 	} {
 		if got := groupMayHaveForked(&x.cluster, x.history); got != x.want {
 			t.Errorf("groupMayHaveForked() after %s = %t, want %t", name, got, x.want)
+		}
+	}
+}
+
+func TestGroupHoldsCommitsWhoseLossIsNotAccepted(t *testing.T) {
+	minority, restored := TermEntry{Reign: Reign{Cause: causeMinority}, LSN: 500}, TermEntry{Reign: Reign{Cause: causeRestored}}
+	commit := func(fork LSN) SavedWAL { return SavedWAL{Fork: fork, FirstCommit: fork + 10, Commits: 1} }
+	for name, x := range map[string]struct {
+		history []TermEntry
+		saved   SavedWAL
+		held    bool
+	}{
+		"no history":                    {nil, commit(400), true},
+		"no commit":                     {nil, SavedWAL{Fork: 400}, false},
+		"an unknown fork":               {[]TermEntry{restored}, SavedWAL{Commits: CommitsUnknown}, false},
+		"the fork of minority mode":     {[]TermEntry{restored, minority}, commit(500), false},
+		"a fork after minority mode":    {[]TermEntry{minority}, commit(501), true},
+		"a restore after minority mode": {[]TermEntry{minority, restored}, commit(400), true},
+	} {
+		if why := groupHoldReason(x.history, &x.saved); (why != "") != x.held {
+			t.Errorf("groupHoldReason() with %s = %q, want a hold: %t", name, why, x.held)
 		}
 	}
 }

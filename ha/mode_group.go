@@ -65,6 +65,8 @@ func (r *GroupRole) UnmarshalText(text []byte) error {
 //   - If the member has no data yet, Observation.Group reports the configured Node, Role and Nodes.
 //     The Alone field is derived from these values.
 //   - Start starts the server as this member's node in the group, regardless of StartSpec.Mode.
+//     StartSpec.Upstream is the leader, if there is one. Start may return [ErrNeedsRejoin] if the
+//     leader lacks commits of this member.
 //   - Promote asks the group to elect this member, and returns when it is the leader.
 //   - Rejoin with Copy copies the data of the upstream, which is the leader.
 //

@@ -83,7 +83,7 @@ func (d groupArbiter) spareable(question string) bool {
 func (d groupArbiter) receivesNoWAL() bool {
 	m, o := d.groupMemory, &d.in.View.Obs
 	if d.state == StateRebuilding {
-		return m.Starved
+		return m.Starved || d.isRefused()
 	}
 	g := o.Group
 	hasOtherLeader := g != nil && g.Majority && g.Leader != 0 && g.Leader != g.Node

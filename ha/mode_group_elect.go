@@ -44,7 +44,7 @@ func (d groupArbiter) trigger() Trigger {
 			return TriggerHeld
 		case d.deciding() && !d.server.otherDatabase():
 			return TriggerAlone
-		case !d.hasCompleteData(), d.server.fresh() && d.replaceDue():
+		case !d.hasCompleteData(), d.server.fresh() && d.replaceDue(), d.isRefused():
 			return TriggerDiverged
 		case d.leads() && d.isRecordedLeader():
 			return TriggerElected
@@ -143,7 +143,7 @@ func (d groupArbiter) inGroupRebuilding() Trigger {
 		return TriggerHeld
 	case d.rejoin.done:
 		return TriggerRejoined
-	case d.copied() && !d.replaceDue():
+	case d.copied() && !d.replaceDue() && !d.isRefused():
 		return TriggerRejoined // the copy is no longer wanted, and the group needs this member's vote
 	}
 	return TriggerSteady
@@ -265,7 +265,13 @@ func (d groupArbiter) startNode() {
 	}
 	g.Starts++
 	g.StartAt = d.now.Add(min(d.set.Heartbeat/10<<min(g.Starts, 10), d.set.RejoinAfter))
-	d.engine.start(Action{Mode: StartStandby, Limit: d.set.PromoteLimit})
+	start := Action{Mode: StartStandby, Limit: d.set.PromoteLimit}
+	if lead := d.servingLeader(); lead != nil && d.state == StateStandby {
+		start.Upstream = d.upstreamOf(lead) // the engine compares their WAL first
+	}
+	d.rejoin.clearNeed()
+	d.rejoin.noteBasis()
+	d.engine.start(start)
 }
 
 // recordElected records that the database has elected this member. Each term of the group has at
@@ -389,6 +395,9 @@ func (d groupArbiter) dutyGroupRebuilding() {
 	if !d.leaseSure() || !d.engine.ready() || !d.mayAttach() {
 		return
 	}
+	if d.rejoin.held(d.myTurn() || d.job.reinitDue()) {
+		return
+	}
 	g := d.groupMemory
 	g.Copying = ""
 	if d.myTurn() {
@@ -397,7 +406,7 @@ func (d groupArbiter) dutyGroupRebuilding() {
 	turn := g.Copying != ""
 	d.rejoin.setSource(lead.Name)
 	d.job.beginRejoin()
-	fullCopy := (turn || d.job.Copying || g.Starved) && !d.data.replaceable()
+	fullCopy := (turn || d.job.Copying || d.receivesNoWAL()) && !d.data.replaceable()
 	if fullCopy && !turn && d.in.View.Obs.Data == DataPresent && !d.forcedReinit() {
 		d.askForCopy()
 		if !d.replaceDue() {
@@ -408,10 +417,12 @@ func (d groupArbiter) dutyGroupRebuilding() {
 			return
 		}
 	}
-	if g.Starved {
+	if g.Starved || (d.isRefused() && !turn) {
 		g.Copying = g.Rebuilt // the data is being copied a second time
 	}
-	d.orderRejoin(Action{Upstream: d.upstreamOf(lead), Term: d.c.Reign.Term, Copy: fullCopy, Limit: longLimit})
+	d.rejoin.noteBasis()
+	accepted := turn || d.job.Copying // an operator has accepted the loss of this member's commits
+	d.orderRejoin(Action{Upstream: d.upstreamOf(lead), Term: d.c.Reign.Term, Copy: fullCopy, Protect: !accepted, Limit: longLimit})
 }
 
 func (d groupArbiter) absorb(o *Outcome) {

@@ -192,11 +192,15 @@ func (p *Plan) survivor(c *Cluster) *Member {
 	for i := range c.Members {
 		m := &c.Members[i]
 		st, reason := &m.Status, (fitness{purpose: toDecide, force: p.Order.Force}).judge(c, m)
+		revived := p.revives(c, m)
+		if revived && st.State == StateRebuilding && st.Data == DataPresent {
+			reason = ReasonEligible // its copy has not begun
+		}
 		switch {
 		case reason != ReasonEligible:
 		case keptOut(c, m.Name):
 			reason = ReasonLeaving
-		case !st.Running:
+		case !st.Running && !revived:
 			reason = ReasonNotRunning
 		case st.Group.Alone == 0:
 			reason = ReasonNoVote
@@ -210,6 +214,19 @@ func (p *Plan) survivor(c *Cluster) *Member {
 		p.choose(best.Name)
 	}
 	return best
+}
+
+// revives reports whether the request may start a server that minority mode keeps stopped. If the survivor is lost before
+// it has been copied, only such servers have data.
+func (p *Plan) revives(c *Cluster, m *Member) bool {
+	forced := p.Order.Force && p.Order.To == m.Name
+	if !forced || !m.Alive() || mayRun(c, m.Name, m.Status.Group.Rebuilt) {
+		return false
+	}
+	mayHaveNewerData := func(x *Member) bool {
+		return x.Alive() && x.Status.Data != DataNone && mayRun(c, x.Name, x.Status.Group.Rebuilt)
+	}
+	return !c.has(mayHaveNewerData)
 }
 
 // noSurvivor explains from the verdicts why no member can run alone.

@@ -150,13 +150,30 @@ func (d storageArbiter) deregister() {
 	d.commitLists(l, txn)
 }
 
-// gone reports whether an instance's manager is not running.
+// gone reports whether an instance's manager is not running, or reforms wait for a database that it does not have.
 func (d storageArbiter) gone(x *ResourceInstance) bool {
 	m := d.c.Member(x.Name)
-	return m == nil || !m.Alive()
+	return m == nil || !m.Alive() || (x.Member && m.lacksInstance())
 }
 
-// keepList removes members whose managers are no longer running. Normally the primary's manager
+// lacksInstance reports whether a manager has found an empty data directory or another database. It cannot tell whether
+// the instance's servers have stopped, so it does not leave the list by itself.
+func (m *Member) lacksInstance() bool {
+	s := &m.Status
+	unusable := s.State == StateFenced || (s.State == StateStarting && s.Data == DataNone)
+	return m.statusIsCurrent() && !s.Running && unusable
+}
+
+// sameManager returns the condition that no manager of a member has started or exited since the records were read.
+func (d storageArbiter) sameManager(name MemberID) dcs.Cond {
+	cond := dcs.Cond{Key: d.keys().session(name)}
+	if m := d.c.Member(name); m != nil {
+		cond.Modified = m.SessionRev
+	}
+	return cond
+}
+
+// keepList removes members that are gone. Normally the primary's manager
 // does this. If that manager is down too, the manager of the next primary does it.
 func (d storageArbiter) keepList() {
 	s := d.storageMemory
@@ -210,7 +227,7 @@ func (d storageArbiter) expel(x *ResourceInstance) {
 	case !x.Fencing:
 		l := d.lists()
 		if err := l.put(x.Name, x.ID-DMSOffset, ResourceOffline, x.Member, true); err == nil {
-			d.commitLists(l, dcs.Txn{If: []dcs.Cond{{Key: d.keys().session(x.Name)}}})
+			d.commitLists(l, dcs.Txn{If: []dcs.Cond{d.sameManager(x.Name)}})
 		}
 	case s.Proof == x.Since:
 		d.succeed(x)
@@ -230,7 +247,7 @@ func (d storageArbiter) succeed(lost *ResourceInstance) {
 	txn := dcs.Txn{If: []dcs.Cond{{Key: k.pause(), Modified: d.c.PauseRev}}}
 	if lost != nil {
 		l.remove(lost)
-		txn.If = append(txn.If, dcs.Cond{Key: k.session(lost.Name)})
+		txn.If = append(txn.If, d.sameManager(lost.Name))
 	}
 	if d.state != StateJoining && l.dms.Give(LockReformer, d.place().ID) {
 		next, r := d.nextStorageTerm(d.successionCause()), &d.c.Reign

@@ -36,7 +36,7 @@ type reviewer struct {
 	engine  Engine
 	term    Term // the term in which the rejoin began
 	protect bool
-	copy    bool // the data is replaced on request
+	copy    bool // the data is replaced on request, or because a DCF node receives no WAL
 	givenUp bool // the data is a database that the cluster has replaced
 
 	upstream    Upstream
@@ -80,16 +80,6 @@ func (r *reviewer) ForkPoint(ctx context.Context, timeline uint32) (LSN, error) 
 		return primary.Status.LSN, nil
 	}
 	return forkPoint(history, timeline), nil
-}
-
-// groupMayHaveForked reports whether a member of a DCF group may have acknowledged WAL that the leader lacks. Neither
-// minority mode nor a restore of the group changes the timeline. The history does not show the fork either, because
-// clients can write before the new leader is recorded.
-func groupMayHaveForked(c *Cluster, history []TermEntry) bool {
-	if c.MinorityRev != 0 && !c.Minority.Founding {
-		return true
-	}
-	return slices.ContainsFunc(history, func(e TermEntry) bool { return e.Elected != 0 && e.Cause == causeRestored })
 }
 
 // HiddenFork implements RejoinEvidence.
@@ -138,13 +128,17 @@ func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	if c.elects() && !r.copy {
 		why = cmp.Or(refutation(entries, &saved), overlooked(entries, &saved), stillHeld(entries, heldIn, &saved))
 	}
-	if r.protect {
+	inGroup := c.Settings.Arbitration.hasGroup()
+	switch {
+	case r.protect && inGroup:
+		why = groupHoldReason(entries, &saved)
+	case r.protect:
 		why = cmp.Or(why, holdReason(entries, &saved))
 	}
 	if why == "" || c.choseSide(saved.Timeline) {
 		return nil
 	}
-	return &holdError{saved: saved, why: why, promotable: saved.Timeline != c.Reign.Timeline && !r.givenUp}
+	return &holdError{saved: saved, why: why, promotable: saved.Timeline != c.Reign.Timeline && !r.givenUp && !inGroup}
 }
 
 // record adds saved WAL to the member's record, and marks the entries whose files the engine no

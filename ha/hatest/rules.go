@@ -304,7 +304,8 @@ func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 // promise to stay detached may still be in the store.
 func checkAttach(d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	m := &d.Machine
-	if a.Upstream.Member == "" {
+	startsNode := a.Kind == ha.ActStart && c.Settings.Arbitration == ha.ArbitrationDCF // its upstream serves only for a comparison
+	if a.Upstream.Member == "" || startsNode {
 		return nil
 	}
 	if m.PublishedRev == 0 || m.PublishedRev > c.Revision || m.Promised > c.Reign.Term {

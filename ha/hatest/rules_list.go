@@ -113,6 +113,7 @@ var rules = [...]Rule{ // read-only
 	{"G8", "a member's intact data is replaced only after its server has stopped and other members that form a majority have then confirmed that they follow the leader"},
 	{"G9", "a former leader of the group never acknowledges a write that is missing on a later leader"},
 	{"G10", "everything that a server has applied is in the WAL of every later leader"},
+	{"G11", "before a copy discards commits that the leader lacks, the history lists their exact number, or calls it unknown; a server does not start if a comparison with the leader shows such commits"},
 
 	// Shared storage (ArbitrationStorage).
 	{"M0", "on shared storage, as in G0, the manager does not interfere with anything that the database manages itself"},

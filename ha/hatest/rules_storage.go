@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 )
 
 // checkStorage checks one decision of a node on shared storage.
@@ -102,7 +103,7 @@ func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error
 	}
 	for i := range c.DMS.Instances {
 		if x := &c.DMS.Instances[i]; next.Instance(x.ID) == nil {
-			if err := checkDropped(in, d, a, x); err != nil {
+			if err := checkDropped(in, d, a, c, x); err != nil {
 				return err
 			}
 		}
@@ -116,7 +117,7 @@ func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error
 // checkDropped checks the removal of a member from the instance list. A node may remove its own
 // member after observing that the server has stopped. Any other node needs proof that the host was
 // marked and then fenced, and must have seen no activity from the member since.
-func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, x *ha.ResourceInstance) error {
+func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster, x *ha.ResourceInstance) error {
 	if x.Name == in.Self.Name {
 		if !observationIsCurrent(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)) {
 			return fmt.Errorf("M1: %s is removed from the member list without having been observed as stopped", x.Name)
@@ -126,7 +127,11 @@ func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, x *ha.ResourceInst
 	if !x.Fencing || d.Machine.Storage.Proof != x.Since {
 		return fmt.Errorf("M1: %s is removed from the member list without proof that it was fenced after being marked for fencing", x.Name)
 	}
-	if rev, ok := cond(a, "/sessions/"+string(x.Name)); !ok || rev != 0 {
+	var session dcs.Revision // a running manager that cannot use its instance starts no server
+	if m := c.Member(x.Name); m != nil && !m.Status.Running && (m.Status.State == ha.StateFenced || m.Status.Data == ha.DataNone) {
+		session = m.SessionRev
+	}
+	if rev, ok := cond(a, "/sessions/"+string(x.Name)); !ok || rev != session {
 		return fmt.Errorf("M1: %s is removed from the member list without checking whether its manager has returned", x.Name)
 	}
 	return nil

@@ -97,7 +97,7 @@ type Options struct {
 	Untaken bool
 	// Gate makes starts, promotions and rejoins pass the same checks as in the engines of this module. A member
 	// with commits that the primary lacks may then wait for an operator, which keeps the cluster from settling.
-	// Without it, a rejoin always replaces diverged data. [RunSchedule] sets it. It has no effect with Group or Storage.
+	// Without it, a rejoin always replaces diverged data. [RunSchedule] sets it.
 	Gate bool
 
 	// Trace records every event. When enabled, tracing takes up most of the run time.
@@ -168,6 +168,8 @@ type Cluster struct {
 	archive    archive // nil unless WAL is archived
 	checksData bool    // the managers check their data, and the source of a rejoin
 	ledAt      int64   // when the operator last saw a primary or forced a failover
+
+	groupOperator groupOperator
 
 	restored int // number of times the whole group was restored; each restore discards the messages in flight
 }

@@ -90,10 +90,14 @@ import (
 //
 //	snapshot <member>                               of its disks
 //	restore <member> data|host                      from that snapshot; a host then needs a restart
-//	start-by-hand <member> <n>                      kill its manager, and commit n rows without a promotion
+//	empty <member>                                  kill its server, and delete its data
 //	recycle-wal <member>                            remove the WAL that no connected standby needs
-//	archive on|off                                  primaries archive WAL, and starting standbys replay it
 //	fsync <member> on|off                           if off, a crash of its host loses flushed WAL
+//
+// These also need a cluster without DCF or shared storage:
+//
+//	start-by-hand <member> <n>                      kill its manager, and commit n rows without a promotion
+//	archive on|off                                  primaries archive WAL, and starting standbys replay it
 //	data-checks on|off                              check the source and the result of each rewind or copy
 //	corrupt <member> on|off                         damage its tables
 //
@@ -297,12 +301,13 @@ var verbs = map[string]verbOf{ // read-only
 
 	"snapshot":      withGate(onMember((*Cluster).takeSnapshot)),
 	"restore":       withGate(verbOf{2, 2, true, doRestore}),
-	"start-by-hand": withGate(verbOf{2, 2, true, doStartByHand}),
+	"empty":         withGate(onMember((*Cluster).emptyData)),
+	"start-by-hand": withStreaming(verbOf{2, 2, true, doStartByHand}),
 	"recycle-wal":   withGate(onMember((*Cluster).recycleWAL)),
-	"archive":       withGate(toggle("off", "on", (*Cluster).setArchive)),
+	"archive":       withStreaming(toggle("off", "on", (*Cluster).setArchive)),
 	"fsync":         withGate(verbOf{2, 2, true, onOff("fsync", (*Cluster).setFsync)}),
-	"data-checks":   withGate(toggle("off", "on", func(c *Cluster, on bool) { c.checksData = on })),
-	"corrupt":       withGate(verbOf{2, 2, true, onOff("corrupt", (*Cluster).corruptData)}),
+	"data-checks":   withStreaming(toggle("off", "on", func(c *Cluster, on bool) { c.checksData = on })),
+	"corrupt":       withStreaming(verbOf{2, 2, true, onOff("corrupt", (*Cluster).corruptData)}),
 }
 
 func doPartition(c *Cluster, args []string) error {

@@ -419,6 +419,9 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 			if a.Copy && m.db.data == ha.DataPresent && !m.copying && !c.opt.Group {
 				c.judge.checkDiscard(m)
 			}
+			if m.db.data == ha.DataPresent && !m.copying && c.opt.Group {
+				c.judge.destroysInGroup(attempt)
+			}
 			c.judge.replaced(m, up)
 			m.copying = true
 			m.tell("data is being replaced by a copy of %s's", up.name)

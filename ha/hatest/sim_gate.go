@@ -68,13 +68,11 @@ func (d dataDir) change(edit func(custody.Memory)) {
 	d.m.db.marks = d.m.gate.Marks()
 }
 
-// gated reports whether the gate is simulated. A database that elects its own leader never waits for it.
-func (o *Options) gated() bool { return o.Gate && !o.Group && !o.Storage }
-
-// openGate gives a new manager its gate.
+// openGate gives a new manager its gate. On shared storage, no action reaches it.
 func (m *member) openGate() {
-	if m.c.opt.gated() {
-		m.gate, m.wrote = &gate.Gate{Member: m.name, Ledger: custody.Ledger{Data: dataDir{m}, Run: m.runDir}}, record{}
+	if m.c.opt.Gate {
+		m.gate = &gate.Gate{Member: m.name, Ledger: custody.Ledger{Data: dataDir{m}, Run: m.runDir, ServerCompares: m.c.opt.Group}}
+		m.wrote = record{}
 	}
 }
 

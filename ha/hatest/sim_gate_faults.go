@@ -21,17 +21,30 @@ import (
 func withGate(v verbOf) verbOf {
 	do := v.do
 	v.do = func(c *Cluster, args []string) error {
-		if !c.opt.gated() {
-			return errors.New(`needs the option "gate", and a cluster without DCF or shared storage`)
+		if !c.opt.Gate {
+			return errors.New(`needs the option "gate"`)
 		}
 		return do(c, args)
 	}
 	return v
 }
 
+// withStreaming is like withGate, and also excludes clusters whose database elects its primary.
+func withStreaming(v verbOf) verbOf {
+	do := v.do
+	v.do = func(c *Cluster, args []string) error {
+		if c.opt.Group || c.opt.Storage {
+			return errors.New("needs a cluster without DCF or shared storage")
+		}
+		return do(c, args)
+	}
+	return withGate(v)
+}
+
 // snapshot is the content of a host's disks.
 type snapshot struct {
 	db     database
+	group  group
 	runDir custody.Memory
 	note   ha.Note
 	saved  *ha.Cluster
@@ -48,7 +61,7 @@ func (c *Cluster) takeSnapshot(name ha.MemberID) {
 		return
 	}
 	m.tell("a snapshot is taken")
-	m.snapshot = &snapshot{db: *m.db, runDir: maps.Clone(m.runDir), note: m.note, saved: m.saved}
+	m.snapshot = &snapshot{db: *m.db, group: m.group, runDir: maps.Clone(m.runDir), note: m.note, saved: m.saved}
 	db := &m.snapshot.db
 	db.log = slices.Clip(db.log)
 	if db.running {
@@ -76,10 +89,36 @@ func doRestore(c *Cluster, args []string) error {
 	m.killServer()
 	c.judge.rolledBack(m, m.db.sharedRecords(&s.db))
 	served := m.db.served + 1
-	*m.db = s.db
+	*m.db, m.group = s.db, s.group
 	m.db.served, m.synced = served, m.db.flushed
 	m.tell("its %s is restored from the snapshot", what)
 	return nil
+}
+
+// emptyData kills a member's server and deletes its data, unless no other possible primary has any. On shared storage
+// that is only the instance's directory, which an operator creates again when the faults end.
+func (c *Cluster) emptyData(name ha.MemberID) {
+	m := c.member(name)
+	hasCopy := func(other *member) bool {
+		mayLead := !c.opt.Group || other.electable()
+		return other != m && mayLead && other.hasOwnData() && other.db.systemID == m.db.systemID
+	}
+	if !m.hasOwnData() || !slices.ContainsFunc(c.members, hasCopy) {
+		return
+	}
+	m.barrier++
+	m.killServer()
+	switch own := *m.db; {
+	case c.opt.Storage:
+		m.aside = &own
+	case c.opt.Group:
+		c.judge.emptied(m)
+	default:
+		c.judge.rolledBack(m, 0)
+	}
+	*m.db = database{name: m.db.name, served: m.db.served + 1, data: ha.DataNone}
+	m.group, m.synced = group{}, 0
+	m.tell("its data directory is emptied")
 }
 
 // doStartByHand ends a member's manager, runs its server as a primary without a promotion, commits rows in a local
@@ -120,6 +159,9 @@ func (c *Cluster) recycleWAL(name ha.MemberID) {
 	}
 	db.control = db.replayed()
 	needed := db.control
+	if c.opt.Group {
+		needed = m.committed().flushed
+	}
 	for _, s := range c.members {
 		if s.stream.up == m {
 			needed = min(needed, s.db.flushed)

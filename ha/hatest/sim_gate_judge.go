@@ -112,9 +112,10 @@ func (j *judge) destroys(r *rejoin) {
 // rolledBack is called before a member's disk loses all but the given number of records. A new primary must still
 // have the rows for which the store shows the confirmations (A17).
 func (j *judge) rolledBack(m *member, kept int) {
-	if !j.c.opt.gated() {
+	if !j.c.opt.Gate {
 		return
 	}
+	j.groups.wrong = j.groups.wrong || j.c.opt.Group // the group's own elections detect no loss
 	j.data.tampered, j.data.lostWAL[m.i] = true, true
 	for _, rec := range m.db.log[kept:m.db.flushed] {
 		row := &j.c.writer.rows[rec.row]

@@ -24,6 +24,7 @@ type rejoin struct {
 	// mayLose is true if the settings that the manager knew when it began allow the loss of acknowledged rows.
 	mayLose    bool
 	order      ha.MemberOrder // the operator's request at that time, if any
+	inTurn     bool           // the copy is a step of the minority procedure
 	listed     bool           // the history lists commits that the upstream lacks
 	uncompared bool           // the WAL that would show a fork is gone, so the engine saves the newest segments
 }
@@ -31,6 +32,7 @@ type rejoin struct {
 func (m *member) beginRejoin(up *member) *rejoin {
 	known := m.view.Cluster
 	r := &rejoin{m: m, up: up, mayLose: known.Settings.Durability.K == 0 || known.FollowingRev != 0}
+	r.inTurn = known.MinorityRev != 0 && known.Minority.Turn == m.name
 	if me := known.Member(m.name); me != nil {
 		r.order = me.Order
 	}
@@ -45,6 +47,8 @@ func (r *rejoin) admit(a *ha.Action) (keeps bool, err error) {
 		return false, nil
 	case m.gate == nil:
 		return !a.Copy && db.systemID == r.up.db.systemID && db.beginsOf(r.up.db), nil
+	case m.c.opt.Group:
+		return r.admitToGroup(a)
 	}
 	if held := m.gate.CheckStart(db.overwritten); held != nil && !a.Copy {
 		return false, held

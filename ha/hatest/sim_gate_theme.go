@@ -74,6 +74,10 @@ func (c *Cluster) releaseHolds(r *ha.Cluster) {
 			c.Order(ha.Order{Kind: ha.OrderReinit, Member: m.name, Force: true})
 		}
 	}
+	if c.opt.Group {
+		c.recoverGroup(r)
+		return
+	}
 	if c.ledAt == 0 || c.Primary() != "" {
 		c.ledAt = c.now
 	}

@@ -29,6 +29,7 @@ type group struct {
 	starved int
 	lacks   int
 
+	applied  bool // the node has followed a leader since its start, so it refuses to remove committed entries
 	role     ha.GroupRole
 	leader   int // 1 + the index of the leader
 	heard    int64
@@ -278,13 +279,19 @@ func (m *member) append(from *member, term int64, log []record, commit int) (int
 	if lo < len(log) {
 		if lo < g.commit {
 			m.c.judge.diverged(m, from, lo)
+			if m.gate != nil && g.applied {
+				return 0, true
+			}
+			m.tell("WAL after %s is overwritten by that of %s", db.lsn(lo), from.name)
 			g.commit = lo
 		}
 		db.log = append(db.log[:lo:lo], log[lo:]...)
 		db.flushed = len(db.log)
 		db.control = min(max(db.control, lo), db.flushed)
+		db.recycled = min(db.recycled, lo)
 	}
 	g.commit = max(g.commit, min(commit, len(log)))
+	g.applied = true
 	m.enrol(from, len(log))
 	return len(log), true
 }
@@ -354,6 +361,10 @@ func (m *member) performGroup(a *ha.Action) (bool, error) {
 		case db.running:
 			return true, nil
 		}
+		if err := m.admitNode(a.Upstream); err != nil {
+			return true, err
+		}
+		c.judge.startsNode(m)
 		if err := db.start(ha.StartSpec{Mode: ha.StartStandby}); err != nil {
 			return true, err
 		}

@@ -16,15 +16,20 @@ type groupJudge struct {
 	ackTerm int64 // latest term in which a row was acknowledged, and the member that did so
 	acker   *member
 	elected ha.Term // latest recorded term
-	// wrong is true if an operator confirmed that a server was stopped although it is running.
-	wrong bool
+	// wrong is true if an operator confirmed that a server was stopped although it is running, or a disk has lost WAL.
+	wrong   bool
+	emptied bool // a member has lost its whole data
 	// stale marks the members whose data has not yet been rebuilt from the member that last entered
 	// minority mode. Their servers must not run, even if the minority-mode record changes or is
 	// deleted.
 	stale [maxMembers]bool
 	word  [maxMembers]bool // the operator declared this server stopped, but its manager has not confirmed that yet
-	step  ha.MinorityStep
-	id    string
+	// revived marks a stale member that was chosen to replace a lost survivor, until it is stopped after a cancellation.
+	revived [maxMembers]bool
+	step    ha.MinorityStep
+	id      string
+	// knownLeader is the leader that each manager knew of when it last began to start its server.
+	knownLeader [maxMembers]*member
 
 	order     ha.Regroup // the membership change that is in progress
 	regrouped string     // the last change that the group applied
@@ -41,6 +46,7 @@ func (j *judge) groupCheck() {
 		if !m.serves() {
 			if m.alive && m.machine.State == ha.StateHeld && m.machine.Stopped {
 				j.groups.word[m.i] = false
+				j.groups.revived[m.i] = j.groups.revived[m.i] && j.c.Records().Minority.Survivor == m.name
 			}
 			continue
 		}
@@ -50,6 +56,9 @@ func (j *judge) groupCheck() {
 				return
 			}
 			alone = m
+		}
+		if j.groups.revived[m.i] {
+			continue
 		}
 		if j.groups.stale[m.i] && j.groups.word[m.i] {
 			j.groups.wrong = true
@@ -97,6 +106,7 @@ func (j *judge) groupAcknowledges(m *member, row int32) {
 // with a newer term.
 func (j *judge) decidesAlone(r *ha.Minority) {
 	g := &j.groups
+	g.revived = [maxMembers]bool{}
 	for _, m := range j.c.members {
 		g.stale[m.i], g.word[m.i] = m.name != r.Survivor, slices.Contains(r.Stopped, m.name)
 	}
@@ -108,6 +118,20 @@ func (j *judge) decidesAlone(r *ha.Minority) {
 // copied is called when a member's data has been replaced by another one's.
 func (g *groupJudge) copied(m, up *member) { g.stale[m.i] = g.stale[up.i] }
 
+// emptied is called before a member's data is deleted by hand. The group's guarantees still hold, except for the rows
+// that no other member has.
+func (j *judge) emptied(m *member) {
+	j.groups.emptied = true
+	for _, rec := range m.db.log[:m.db.flushed] {
+		row := &j.c.writer.rows[rec.row]
+		row.rolledBack = true
+		row.lost = row.lost || !j.c.hasElsewhere(m, rec)
+	}
+	if j.groups.acker == m {
+		j.groups.ackTerm, j.groups.acker = 0, nil
+	}
+}
+
 // groupLed is called when a leader begins to accept writes.
 func (j *judge) groupLed(m *member) {
 	c := j.c
@@ -116,10 +140,13 @@ func (j *judge) groupLed(m *member) {
 	if lost > 0 {
 		c.tell("%d acknowledged rows are lost", lost)
 	}
+	rec := c.store.records()
+	if m.group.minority && !rec.Minority.Founding {
+		c.writer.eachAbsent(m.db, func(row *rowState) { row.abandoned = true })
+	}
 	if lost == 0 || j.groups.wrong {
 		return
 	}
-	rec := c.store.records()
 	switch {
 	case !m.group.minority:
 		j.fail("durability: %d acknowledged rows are missing on %s, which a majority has elected", lost, m.name)
@@ -154,7 +181,7 @@ func (j *judge) diverged(m, from *member, at int) {
 func (j *judge) groupStored(r *ha.Cluster) {
 	g := &j.groups
 	j.regroupAnswered(r)
-	if r.Reign.Elected < g.elected {
+	if r.Reign.Elected < g.elected && !j.groupLostData() {
 		j.older(r)
 	}
 	g.elected = r.Reign.Elected
@@ -166,6 +193,9 @@ func (j *judge) groupStored(r *ha.Cluster) {
 		j.c.tell("minority: %s", step)
 	case id != "":
 		j.c.tell("minority: %s is to decide alone", r.Minority.Survivor)
+		if i := j.c.member(r.Minority.Survivor).i; g.stale[i] && r.Minority.Force {
+			g.revived[i] = true
+		}
 	default:
 		j.c.tell("minority: the record is gone")
 	}
@@ -201,7 +231,7 @@ func (j *judge) everywhere(survivor ha.MemberID) {
 		}
 	}
 	for row := range j.c.writer.rows {
-		if r := &j.c.writer.rows[row]; r.acked && !r.lost && copies[row] < by.quorum() {
+		if r := &j.c.writer.rows[row]; r.acked && !r.lost && !r.rolledBack && copies[row] < by.quorum() {
 			j.fail("G4: row %d is on only %d members when normal mode resumes", row, copies[row])
 			return
 		}
@@ -240,6 +270,9 @@ func (c *Cluster) groupSettled() bool {
 				return false
 			}
 			continue
+		}
+		if m.gate != nil && !m.committed().beginsOf(p.db) {
+			return false // its manager notices that when the leader has more WAL
 		}
 		if m != p && (!m.alive || m.machine.State != ha.StateStandby || !m.serves() || m.group.leader != p.i+1 || m.db.flushed < p.group.commit) {
 			return false

@@ -14,11 +14,14 @@ import (
 // and restore every member from one backup, which here contains all rows. A backup has no election
 // state, so the group's terms start over; the store is unchanged. The nodes start shortly
 // afterwards. RestoreGroup does nothing while a member is in minority mode, the group is being
-// changed, or there is no leader.
+// changed, there is no leader, or a member has a snapshot or another database.
 func (c *Cluster) RestoreGroup() {
 	p, r := c.member(c.Primary()), c.Records()
 	if !c.opt.Group || p == nil || !p.up || !p.writable() || r.MinorityRev != 0 || r.Regroup.ID != "" || c.judge.groups.wrong {
 		return
+	}
+	if slices.ContainsFunc(c.members, func(m *member) bool { return m.snapshot != nil || m.aside != nil }) {
+		return // the model cannot compare that data with the backup's
 	}
 	c.tell("all data is replaced by that of a backup")
 	c.restored++

@@ -319,6 +319,9 @@ func (j *judge) ordered(m *member, a *ha.Action) {
 	if a.Kind == ha.ActRejoin {
 		j.checkPostponed(j.c.member(a.Upstream.Member))
 	}
+	if a.Kind == ha.ActStart && j.c.opt.Group {
+		j.orderedStart(m)
+	}
 	if a.Kind != ha.ActPromote && !(a.Kind == ha.ActStart && a.Mode == ha.StartPrimary) {
 		return
 	}

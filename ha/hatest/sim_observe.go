@@ -93,6 +93,9 @@ func (m *member) observation() ha.Observation {
 	}
 	if m.c.opt.Group {
 		m.observeGroup(&o)
+		if m.gate != nil {
+			m.gate.Report(m.db.marks, &o)
+		}
 		return o
 	}
 	o.RecoveryTime = m.recoveryTime(&o)

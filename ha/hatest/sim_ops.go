@@ -82,7 +82,13 @@ func doDowntime(c *Cluster, args []string) error {
 
 func doRemove(c *Cluster, args []string) error {
 	force := args[1] == "force"
-	if c.Order(ha.Order{Kind: ha.OrderRemove, Member: ha.MemberID(args[0]), Force: force}) == "" && force {
+	if c.Order(ha.Order{Kind: ha.OrderRemove, Member: ha.MemberID(args[0]), Force: force}) != "" {
+		return nil
+	}
+	if i := c.member(ha.MemberID(args[0])).i; c.judge.groups.stale[i] {
+		c.judge.groups.word[i] = true // the operator asserts that its server never runs again
+	}
+	if force {
 		c.writer.dropConfirmation()
 		c.judge.data.unusual = true
 	}

@@ -223,6 +223,9 @@ func (c *Cluster) recovery() time.Duration {
 		// Allow time to stop each member in turn, copy the data to it and let it catch up.
 		cascades += time.Duration(len(c.members)) * (3*s.Heartbeat + 20*time.Second)
 	}
+	if c.judge.groupLostData() {
+		cascades += 3 * groupPatience
+	}
 	return cascades + 2*(s.TTL+c.opt.Sweep) + s.PromoteLimit + max(s.RestartLimit, 0) + s.HangLimit + s.SwitchoverLimit + 2*s.RejoinAfter +
 		s.ElectionWait + 20*s.StoreLimit + 4*receiverTimeout
 }

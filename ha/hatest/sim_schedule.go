@@ -177,6 +177,9 @@ const (
 	// ThemeTwoHosts runs two members whose hosts also run the store, and fence each other. Links fail in one or
 	// both directions, devices are slow or fail, and both hosts reboot. [ThemeOf] does not choose it.
 	ThemeTwoHosts = numThemes + 6
+	// ThemeElectedData restores, empties and exchanges data directories in a DCF group or on shared storage.
+	// [ThemeOf] does not choose it.
+	ThemeElectedData = numThemes + 7
 )
 
 // ThemeOf returns the theme of a seed.
@@ -212,6 +215,8 @@ func ThemedOptions(seed uint64, members int, theme Theme) Options {
 		return failSafeOptions(o, seed)
 	case ThemeTwoHosts:
 		return pairOptions(o, seed)
+	case ThemeElectedData:
+		return electedDataOptions(o, seed)
 	case ThemeData:
 		o.Gate, o.Late = true, 0
 		return o
@@ -240,6 +245,11 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	}
 	if o.twoHosts {
 		g.pairTheme()
+		slices.SortStableFunc(g.steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
+		return g.steps
+	}
+	if theme == ThemeElectedData && (o.Group || o.Storage) {
+		g.electedDataTheme()
 		slices.SortStableFunc(g.steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 		return g.steps
 	}

@@ -24,6 +24,7 @@ func TestThemeSeeds(t *testing.T) {
 		{"StandbyCluster", hatest.ThemeSource, 200},
 		{"FailSafe", hatest.ThemeFailSafe, 200},
 		{"Data", hatest.ThemeData, 100},
+		{"ElectedData", hatest.ThemeElectedData, 100},
 		{"TwoHosts", hatest.ThemeTwoHosts, 1000},
 	} {
 		test.seeds = longtest.Size(8, test.seeds)

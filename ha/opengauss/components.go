@@ -185,6 +185,7 @@ type starter struct {
 	launcher *launcher
 	follower *follower
 	promoter *promoter
+	peers    *peerClient
 }
 
 // initializer creates or restores the first database.
@@ -248,7 +249,7 @@ func connectComponents(e *Engine) {
 	e.launcher = &launcher{instance: in, managed: e.managed, roles: e.roles}
 	e.follower = &follower{instance: in, peers: e.peers, managed: e.managed, roles: e.roles, launcher: e.launcher}
 	e.promoter = &promoter{instance: in, managed: e.managed, follower: e.follower}
-	e.starter = &starter{instance: in, managed: e.managed, launcher: e.launcher, follower: e.follower, promoter: e.promoter}
+	e.starter = &starter{instance: in, peers: e.peers, managed: e.managed, launcher: e.launcher, follower: e.follower, promoter: e.promoter}
 	e.initializer = &initializer{instance: in, managed: e.managed}
 	e.relations = &relationList{instance: in, peers: e.peers, managed: e.managed}
 	e.copier = &copier{

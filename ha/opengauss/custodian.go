@@ -23,7 +23,7 @@ func (cu *custodian) noteConfirmed(o *ha.Observation) {
 func (cu *custodian) reportDoubts(o *ha.Observation) {
 	switch {
 	case o.Data != ha.DataPresent:
-	case o.Streaming || o.Writable: // the cluster has continued from this member's WAL
+	case o.Writable, o.Streaming && !cu.cfg.DCF: // the cluster has continued from this member's WAL
 		if err := cu.gate.Clear(custody.Contained); err != nil {
 			cu.log.Warn("cannot remove the marker of a held rejoin", zap.Error(err))
 		}

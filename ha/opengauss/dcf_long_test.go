@@ -202,6 +202,20 @@ func TestDCFMinority(t *testing.T) {
 	}
 }
 
+// TestDCFRejoinReplacesAnUnusedDatabase covers a member that has lost its claim while it created the first database.
+func TestDCFRejoinReplacesAnUnusedDatabase(t *testing.T) {
+	c := newGroup(t, 3)
+	ctx := t.Context()
+	first := c.elected(t, 0, 1, 2)
+	late := c[(first+1)%3]
+	noError(t, c[first].Write(ctx, "before"))
+	noError(t, late.engine.Stop(ctx, ha.StopKill))
+	noError(t, late.Wipe())
+	noError(t, late.engine.Init(ctx))
+	noError(t, late.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[first].Upstream()}))
+	late.awaitRow(t, "before")
+}
+
 // TestDCFMembers verifies that only the leader can add and remove nodes, and that the leader's own
 // role cannot be changed.
 func TestDCFMembers(t *testing.T) {

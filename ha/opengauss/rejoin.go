@@ -104,7 +104,10 @@ func (rj *rejoiner) rejoinGroup(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
 		return rj.copier.copy(ctx, spec, errors.New("a copy was requested"))
 	}
-	return rj.starter.start(ctx, ha.StartSpec{Mode: ha.StartStandby})
+	if rj.control.unserved(ctx) { // a start would mark it as in use, and only an operator could then replace it
+		return rj.copier.copyUnless(ctx, spec, errUnserved)
+	}
+	return rj.starter.start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: spec.Upstream})
 }
 
 // rejoinServed rejoins data that may have been written to.
@@ -159,6 +162,8 @@ func (rj *rejoiner) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error 
 	return rj.copier.copy(ctx, spec, failure)
 }
 
+var errUnserved = errors.New("the data directory contains a separately initialized database that was never used")
+
 // rejoinUnserved rejoins data that Init created and that was never written to, so replacing it
 // loses nothing.
 func (rj *rejoiner) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
@@ -180,7 +185,7 @@ func (rj *rejoiner) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) erro
 			return err
 		}
 	}
-	return rj.copier.copyUnless(ctx, spec, errors.New("the data directory contains a separately initialized database that was never used"))
+	return rj.copier.copyUnless(ctx, spec, errUnserved)
 }
 
 // copyUnless makes a full copy, unless copies are forbidden.

@@ -53,7 +53,7 @@ func (co *copier) addEvidence(ctx context.Context, spec ha.RejoinSpec, q *gate.I
 	if err != nil {
 		return err
 	}
-	if o.Streaming && o.Address == spec.Upstream.Address { // the servers have compared their WAL
+	if o.Streaming && o.Address == spec.Upstream.Address && !co.cfg.DCF { // the servers have compared their WAL
 		q.Compared(gate.Comparison{History: history.Contained, Records: custody.Same})
 		q.NothingToSave()
 		return nil
@@ -99,17 +99,21 @@ func (cu *custodian) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Ob
 		return 0, nil
 	}
 	upstreamEnd, sameTerm := cu.positionInTerm(ctx, spec.Upstream, o.Timeline)
+	compared := false
 	if sameTerm || (cu.cfg.DCF && cu.cfg.Password != "") {
 		shared, err := cu.peers.sharedEnd(ctx, spec.Upstream, cu.dir.WALPath())
 		if shared != 0 || ctx.Err() != nil {
 			return shared, ctx.Err()
 		}
+		compared = err == nil
 		cu.log.Info("found no commit that the upstream's WAL has too", zap.String("upstream", string(spec.Upstream.Member)), zap.Error(err))
 	}
 	switch {
-	case sameTerm && !cu.cfg.DCF:
+	case cu.cfg.DCF:
+		return gate.GroupComparison{Complete: compared && sameTerm, Term: o.Timeline}.Fork(ctx, spec.Reviewer)
+	case sameTerm:
 		return upstreamEnd, nil // the newest segments are kept as uncompared
-	case spec.Reviewer == nil, o.Timeline == 0, isAbroad(spec.Upstream), cu.cfg.DCF && !sameTerm:
+	case spec.Reviewer == nil, o.Timeline == 0, isAbroad(spec.Upstream):
 		return 0, nil
 	}
 	return spec.Reviewer.ForkPoint(ctx, o.Timeline)

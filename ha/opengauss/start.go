@@ -75,7 +75,7 @@ func (st *starter) start(ctx context.Context, spec ha.StartSpec) error {
 		return err
 	}
 	if st.cfg.DCF {
-		return st.launcher.launch(ctx, duty{}, ha.StartStandby)
+		return st.startNode(ctx, spec.Upstream)
 	}
 	left, err := st.control.leftRole(ctx)
 	if err != nil {

@@ -55,6 +55,9 @@ type HeldWAL struct {
 	Fork     wal.LSN `json:"fork,omitempty"`
 }
 
+// Precedes reports whether the fork that was found then is earlier than the given one, which is 0 if it is unknown.
+func (h HeldWAL) Precedes(fork wal.LSN) bool { return h.Fork != 0 && (fork == 0 || h.Fork < fork) }
+
 // HeldWAL returns the record of the last refusal.
 func (l *Ledger) HeldWAL() (HeldWAL, error) { return readJSON[HeldWAL](l.Run, heldNote) }
 

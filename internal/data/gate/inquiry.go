@@ -28,7 +28,8 @@ type Inquiry struct {
 	details
 }
 
-// Inquire begins an inquiry. A requested copy counts as the operator's consent.
+// Inquire begins an inquiry. A requested copy counts as the operator's consent. If a manager
+// requests one by itself, as in a DCF group, its review decides about the commits.
 func (g *Gate) Inquire(spec ha.RejoinSpec) *Inquiry {
 	if spec.Reviewer == nil || spec.Evidence == nil { // the caller may have passed on only the manager's reviewer
 		spec.Evidence, _ = spec.Reviewer.(ha.RejoinEvidence)

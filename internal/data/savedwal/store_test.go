@@ -154,4 +154,10 @@ func TestHoldKeepsItsFork(t *testing.T) {
 			t.Errorf("with %d commits, the fork is %v (%v), want %v", commits, got.Known.Fork, err, want)
 		}
 	}
+	uncompared := tail(t, 2)
+	uncompared.Known.Fork = 0
+	note := custody.HeldWAL{Timeline: 1, Fork: held.Fork, End: held.End}
+	if got, err := uncompared.WithHeldFork(t.Context(), note); err != nil || got.Known.Fork != held.Fork {
+		t.Errorf("without a comparison, the fork is %v (%v), want %v", got.Known.Fork, err, held.Fork)
+	}
 }

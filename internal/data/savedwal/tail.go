@@ -88,14 +88,14 @@ func (t Tail) identify(ctx context.Context, s ha.SavedWAL, names []string) strin
 	return fmt.Sprintf("%x", h.Sum(nil)[:4])
 }
 
-// WithHeldFork returns t with the fork of an earlier hold of the same WAL, if that fork is earlier. An engine that
+// WithHeldFork returns t with the fork of an earlier hold of the same WAL, if that fork is earlier or t has none. An engine that
 // cannot compare WAL takes the position of a primary in the same term for the fork, and that position advances.
 func (t Tail) WithHeldFork(ctx context.Context, held custody.HeldWAL) (Tail, error) {
-	if held.Timeline != t.Known.Timeline || held.Fork == 0 || held.Fork >= t.Known.Fork {
+	if held.Timeline != t.Known.Timeline || !held.Precedes(t.Known.Fork) {
 		return t, nil
 	}
 	earlier := t
-	earlier.Known.Fork = held.Fork
+	earlier.Known.Fork, earlier.Known.ForkTimeline = held.Fork, held.Timeline
 	if saved, _, _, err := earlier.examine(ctx); err != nil || saved.End != held.End {
 		return t, err
 	}

@@ -26,7 +26,7 @@ const (
 func Bugs() []Mutation {
 	return slices.Concat(
 		roleBugs(), promotionBugs(), standbyBugs(), writesBugs(), restartBugs(), dataBugs(), safeguardBugs(), refusalBugs(), holeBugs(),
-		cascadeBugs(), pledgeBugs(), pairBugs(), recoveryBugs(), gateBugs(),
+		cascadeBugs(), pledgeBugs(), pairBugs(), recoveryBugs(), gateBugs(), electedGateBugs(),
 		shadowBugs(), dcfBugs(), storageBugs(), reformBugs(), storageFollowBugs(), sourceBugs(), partnerBugs())
 }
 

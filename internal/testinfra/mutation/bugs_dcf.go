@@ -51,8 +51,8 @@ func dcfBugs() []Mutation {
 		{
 			Name: "rebuilt without a copy", Theme: theme, Breaks: []string{"G3"},
 			Edits: []Edit{{group,
-				"fullCopy := (turn || d.job.Copying || g.Starved) && !d.data.replaceable()",
-				"fullCopy := (d.job.Copying || g.Starved) && !d.data.replaceable()"}},
+				"fullCopy := (turn || d.job.Copying || d.receivesNoWAL()) && !d.data.replaceable()",
+				"fullCopy := (d.job.Copying || d.receivesNoWAL()) && !d.data.replaceable()"}},
 		},
 		{
 			Name: "normal mode before a majority is healthy", First: 909, Theme: theme, Breaks: []string{"G4"},

@@ -48,3 +48,58 @@ func gateBugs() []Mutation {
 		},
 	}
 }
+
+// electedGateBugs bypass the gate in a DCF group or on shared storage, or make it block a safe copy.
+func electedGateBugs() []Mutation {
+	const (
+		evidence = "internal/data/gate/group.go"
+		review   = "ha/mode_group_review.go"
+		group    = "ha/mode_group_elect.go"
+		counted  = "G11-minority-mode-counts-the-lost-commits"
+		unknown  = "G11-loss-is-unknown-without-WAL-to-compare"
+		removed  = "G11-removed-member-returns-after-minority-mode"
+		restored = "last-copy-restored-majority-holds-the-former-leader"
+	)
+	return []Mutation{
+		{
+			Name: "equal term counts as an equal history", Play: counted, Breaks: []string{"G11"},
+			Edits: []Edit{{evidence, "c.Shared != 0 || !c.Complete", "!c.Complete"}, {"ha/node_rejoin.go", " || groupMayHaveForked(c, history)", ""}},
+		},
+		{
+			Name: "WAL that cannot be compared after minority mode counts as contained", Play: unknown, Breaks: []string{"G11"},
+			Edits: []Edit{{"ha/node_rejoin.go", " || groupMayHaveForked(c, history)", ""}},
+		},
+		{
+			Name: "copy in a group skips the review", Play: counted, Breaks: []string{"G11"},
+			Edits: []Edit{{"internal/data/gate/review.go", "if q.spec.Reviewer == nil {", "if q.spec.Reviewer == nil || q.spec.Copy {"}},
+		},
+		{
+			Name: "node starts without a comparison with the leader", Play: restored, Breaks: []string{"G11"},
+			Edits: []Edit{{group, "lead != nil && d.state == StateStandby {", "lead != nil && false {"}},
+		},
+		{
+			Name: "node that waits for an operator starts", Play: restored, Breaks: []string{"G11"},
+			Edits: []Edit{{evidence, "g.Marks().Doubts.Has(anyHold)", "false"}},
+		},
+		{
+			Name: "automatic copy in a group counts as requested", Play: restored, Breaks: []string{"last copy"},
+			Edits: []Edit{{group, "Protect: !accepted,", "Protect: !accepted && false,"}},
+		},
+		{
+			Name: "loss that minority mode has accepted holds a member", Play: removed, Breaks: []string{"hold"},
+			Edits: []Edit{{review, "e.Cause == causeMinority && s.Fork <= e.LSN:", "false:"}},
+		},
+		{
+			Name: "follower that is far behind waits for an operator", Play: unknown, Breaks: []string{"hold"},
+			Edits: []Edit{{review, "s.FirstCommit == 0 {", "s.Commits == 0 {"}, {review, "e.Cause == causeMinority && s.Fork <= e.LSN:", "false:"}},
+		},
+		{
+			Name: "server starts on the storage of another database", Play: "M1-member-without-its-database-is-dropped", Breaks: []string{"identity"},
+			Edits: []Edit{{"ha/decide_observer.go", `return id != "" && o.SystemID != "" && o.SystemID != id`, `return false && o.SystemID != id`}},
+		},
+		{
+			Name: "member without its database keeps the lock", Play: "M1-member-without-its-database-is-dropped", Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/mode_storage_lists.go", " || (x.Member && m.lacksInstance())", ""}},
+		},
+	}
+}

@@ -37,7 +37,7 @@ func storageBugs() []Mutation {
 		},
 		{
 			Name: "member is removed although its manager has returned", Theme: theme, Breaks: []string{"M1"},
-			Edits: []Edit{{others, "		txn.If = append(txn.If, dcs.Cond{Key: k.session(lost.Name)})\n", ""}},
+			Edits: []Edit{{others, "		txn.If = append(txn.If, d.sameManager(lost.Name))\n", ""}},
 		},
 		{
 			Name: "member that is being fenced learns that it has the lock", Theme: theme, Breaks: []string{"M4", "M7"},

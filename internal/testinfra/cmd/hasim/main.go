@@ -66,7 +66,7 @@ func run(args []string, out, errs io.Writer) int {
 	seeds := fs.Int("seeds", 1000, "how many seeds to run")
 	first := fs.Uint64("seed", 1, "first seed")
 	members := fs.Int("members", 0, "number of members; 0 lets the seed choose three to five")
-	theme := fs.Int("theme", -1, fmt.Sprintf("give all seeds this theme (0 to %d); -1 lets the seed choose", hatest.ThemeTwoHosts))
+	theme := fs.Int("theme", -1, fmt.Sprintf("give all seeds this theme (0 to %d); -1 lets the seed choose", hatest.ThemeElectedData))
 	mode := fs.String("mode", "", "give all seeds this mode: lease or quorum; empty lets the seed choose")
 	workers := fs.Int("workers", runtime.GOMAXPROCS(0), "seeds that run at the same time")
 	all := fs.Bool("all", false, "go on after a seed that breaks a rule, and list them all")
@@ -92,8 +92,8 @@ func run(args []string, out, errs io.Writer) int {
 		return play(*script, *quiet, out, errs)
 	}
 	if *seeds < 1 || *workers < 1 || *digest < 0 || *members < 0 || *members > 9 || *theme < -1 ||
-		*theme > int(hatest.ThemeTwoHosts) || !slices.Contains([]string{"", "lease", "quorum"}, *mode) {
-		fmt.Fprintf(errs, "hasim: want -seeds and -workers above 0, -members 0 to 9 and -theme -1 to %d, -mode lease or quorum\n", hatest.ThemeTwoHosts)
+		*theme > int(hatest.ThemeElectedData) || !slices.Contains([]string{"", "lease", "quorum"}, *mode) {
+		fmt.Fprintf(errs, "hasim: want -seeds and -workers above 0, -members 0 to 9 and -theme -1 to %d, -mode lease or quorum\n", hatest.ThemeElectedData)
 		return 2
 	}
 	plan := plan{first: *first, seeds: *seeds, members: *members, theme: *theme, mode: *mode, workers: *workers, all: *all, only: *only}
