@@ -94,8 +94,8 @@ func (s *ClusterStatus) primaryStale() bool {
 
 // stoppedAlarms adds the alarms of a stopped cluster. A server that is not running is no fault then.
 func (s *ClusterStatus) stoppedAlarms(l *alarmList) {
-	l.add(AlarmClusterStopped, "%s: the cluster is stopped (by %s: %s); run gausskit start",
-		blockedText, display.OneLine(s.Pause.By, 60), display.OneLine(s.Pause.Reason, 200)).Since = display.Time(s.Pause.Wall)
+	l.add(AlarmClusterStopped, "%s: the cluster is stopped (by %s: %s); %s",
+		blockedText, display.OneLine(s.Pause.By, 60), display.OneLine(s.Pause.Reason, 200), s.Pause.stopAdvice()).Since = display.Time(s.Pause.Wall)
 	if s.Missing != nil { // a start would not help
 		l.add(AlarmDataMissing, "%s: there is no primary: %s", blockedText, s.Missing)
 	}

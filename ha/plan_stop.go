@@ -114,11 +114,19 @@ func keepsPause(c *Cluster) bool {
 	return c.Paused() && c.Pause.Until == 0
 }
 
+// stopAdvice says what ends the stop of a cluster.
+func (p *Pause) stopAdvice() string {
+	if p.Restore {
+		return "wait for the restore (gausskit restore --status)"
+	}
+	return "run gausskit start"
+}
+
 // planWhileStopped refuses the requests that need a running server or would end the stop.
 func (p *Plan) planWhileStopped(c *Cluster) {
 	allowed := oneOf(p.Order.Kind, OrderStop, OrderStart, OrderConfig, OrderCancel, OrderRemove, OrderDowntime, OrderEndDowntime, OrderForget, OrderPartner)
 	if c.Pause.Stopped && !allowed {
-		p.Refused = "the cluster is stopped; run gausskit start first"
+		p.Refused = "the cluster is stopped; " + c.Pause.stopAdvice() + " first"
 		p.Code = ""
 		p.Ineligible = ""
 		p.Verdicts = nil
@@ -132,6 +140,7 @@ func (p *Plan) stopTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 	case p.Order.Kind == OrderStart && next.Stopped:
 		next.Stopped = false
 		next.Starting = true
+		next.Restore = false
 		next.Wall = by.Wall
 	case p.Order.Kind == OrderStart, next.Stopped:
 		return txn

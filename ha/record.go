@@ -227,6 +227,8 @@ type Pause struct {
 	Stopped  bool `json:"stopped,omitempty"`
 	Starting bool `json:"starting,omitempty"`
 	Kept     bool `json:"kept,omitempty"`
+	// Restore is true while "gausskit restore" keeps the cluster stopped. That command also starts it.
+	Restore bool `json:"restore,omitempty"`
 }
 
 // Cluster holds all records of a cluster at one revision. Each Rev field is the revision of the

@@ -5,6 +5,7 @@ package inplace
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -255,8 +256,27 @@ func (s *state) begin(next Record) dcs.Txn {
 	var txn dcs.Txn
 	if stop := s.planStop(reason); stop.Refused == "" && next.Phase == Holding {
 		txn = stop.Txn(s.keys.state(), s.cluster, ha.Issue{Actor: next.By, Wall: next.Began.UnixNano()})
+		txn = s.markStop(txn, true)
 	}
 	return s.replace(next, txn)
+}
+
+// markStop makes a transaction record whether the cluster's stop is that of a round, so that the status does not advise a start.
+// The stop is the one in the transaction, or else the present one.
+func (s *state) markStop(txn dcs.Txn, ofRound bool) dcs.Txn {
+	pause, key := s.cluster.Pause, s.keys.pause()
+	at := slices.IndexFunc(txn.Then, func(op dcs.Op) bool { return op.Key == key })
+	if at >= 0 {
+		pause = ha.Pause{}
+		_ = json.Unmarshal(txn.Then[at].Value, &pause) // package ha has just encoded it
+		txn.Then = slices.Delete(txn.Then, at, at+1)
+	}
+	if pause.Stopped {
+		pause.Restore = ofRound
+		txn.If = append(txn.If, dcs.Cond{Key: key, Modified: s.cluster.PauseRev})
+		txn.Then = append(txn.Then, dcs.Op{Key: key, Value: encode(pause)})
+	}
+	return txn
 }
 
 // discarded returns the record that asks members to delete the files in their replies.

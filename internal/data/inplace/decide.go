@@ -251,7 +251,7 @@ func (s *state) start(now time.Time) verdict {
 	next := s.clone()
 	if s.Stopped {
 		next.Phase = Done
-		return verdict{txn: s.replace(next, dcs.Txn{})}
+		return verdict{txn: s.replace(next, s.markStop(dcs.Txn{}, false))}
 	}
 	next.Phase = Joining
 	plan := ha.MakePlan(string(s.keys), s.cluster, ha.Order{Kind: ha.OrderStart}, nil)

@@ -153,6 +153,7 @@ func (k keys) formers() string            { return k.all() + "replaced/" }
 func (k keys) former(db Database) string  { return fmt.Sprint(k.formers(), db, "/") }
 func (k keys) state() ha.Keys             { return ha.KeysOf(string(k)) }
 func (k keys) forgotten() string          { return k.state().State() + "forgotten" }
+func (k keys) pause() string              { return k.state().State() + "pause" }
 func (k keys) reply(id, by string) string { return k.replies(id) + by }
 
 // state is what the decisions know about the store.

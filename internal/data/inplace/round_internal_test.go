@@ -260,3 +260,23 @@ func TestResultIsChecked(t *testing.T) {
 		}
 	}
 }
+
+func TestStopOfARoundAdvisesNoStart(t *testing.T) {
+	for _, stopped := range []bool{false, true} {
+		m := newModel(t)
+		if stopped {
+			m.put("state/pause", ha.Pause{Stopped: true, By: "bob"})
+		}
+		testkit.Must(t, m.request(restoreTo(10)))
+		c := m.load().cluster
+		refusal := ha.MakePlan(string(orders), c, ha.Order{Kind: ha.OrderSwitchover}, nil).Refused
+		if !c.Pause.Restore || !strings.Contains(refusal, "gausskit restore --status") {
+			t.Errorf("during a restore, the pause is %+v, and a switchover gets %q; want the advice to wait", c.Pause, refusal)
+		}
+		m.settle()
+		m.run(undo)
+		if pause := m.load().cluster.Pause; pause.Restore || pause.Stopped != stopped {
+			t.Errorf("after the undo, the pause is %+v, want stopped %t, and not by a restore", pause, stopped)
+		}
+	}
+}

@@ -29,7 +29,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "cluster-stopped",
 		messages: []string{"writes are blocked: the cluster is stopped (by …); run gausskit start"},
-		do:       "Run `gausskit start` when the maintenance is over.",
+		do:       "Run `gausskit start` when the maintenance is over. If `gausskit restore` has stopped the cluster, wait: that command also starts it.",
 	},
 	{
 		code:     "approval-needed",
