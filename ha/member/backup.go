@@ -78,7 +78,6 @@ func (k *checker) restore() {
 	if len(r.Run) > 0 {
 		k.add(r.Time.After(time.Now()), "setup.restore.time", "%q is in the future; omit the time to restore to the end of the archive", k.c.Setup.Restore.Time)
 		k.add(k.c.StandbyOf != nil, "setup.restore", "cannot be combined with standbyOf, because a standby cluster copies its database from its source")
-		k.add(k.c.Settings.Arbitration != ha.ArbitrationGrant, "setup.restore", "is not supported with settings.arbitration %v", k.c.Settings.Arbitration)
 	}
 	// An empty value, as from a template with an unset variable, must not silently change the result.
 	empty := k.c.origin.has("setup.restore") && reflect.ValueOf(r).IsZero()

@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/data/backuprepo"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
@@ -32,6 +33,14 @@ func (c *Config) withArchiving(parameters map[string]string) map[string]string {
 	maps.DeleteFunc(all, func(name, _ string) bool { return restore.IsArchiveSetting(strings.ToLower(name)) })
 	maps.Copy(all, c.host().repositorySetup().Parameters())
 	return all
+}
+
+// backupRole is like roleOf. The survivor of a DCF group counts as the primary, because it has the only copy of its commits.
+func backupRole(s ha.State) string {
+	if s == ha.StateMinority {
+		return "primary"
+	}
+	return roleOf(s)
 }
 
 // archiveScript keeps the script for the server's archive commands current.
@@ -117,7 +126,7 @@ func (a *archiver) apply(ctx context.Context, c *Config) error {
 // protectWALVolume keeps a failed repository from filling the primary's volume.
 func (a *archiver) protectWALVolume(ctx context.Context, c *Config) {
 	volume := diskspace.WAL(c.DataDir)
-	if _, short := volume.WALLimit(); !short || roleOf(a.node.Status().State) != "primary" {
+	if _, short := volume.WALLimit(); !short || backupRole(a.node.Status().State) != "primary" {
 		return
 	}
 	account, _ := c.host().account() // the engine has already found it

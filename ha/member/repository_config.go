@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member/internal/schedule"
 	"github.com/gausskit/gausskit/internal/data/backuprepo"
 	"github.com/gausskit/gausskit/internal/data/restore"
@@ -101,7 +100,7 @@ func (k *checker) backupRepository() {
 	for name, value := range c.Server.Parameters {
 		k.add(restore.IsArchiveSetting(strings.ToLower(name)) && value != "on", serverParameter+name, replaced)
 	}
-	k.add(c.Settings.Arbitration != ha.ArbitrationGrant, repositoryKey, "is not supported with settings.arbitration %v; use backup.run", c.Settings.Arbitration)
+	k.add(c.sharesStorage(), repositoryKey, "is not supported with settings.arbitration %v; use backup.run", c.Settings.Arbitration)
 	k.add(c.Engine == OpenGauss && strings.ContainsAny(c.runDir(), " \t"), "server.runDir",
 		"must not contain a space with backupRepository, because openGauss splits archive_command there")
 }

@@ -53,6 +53,7 @@ type setAsideJob struct {
 
 func (c *Config) setAsideJob() setAsideJob {
 	dirs := setaside.Host{RunDir: c.journalDir(), Keep: append(slices.Collect(maps.Values(c.files())), c.Log.File)}
+	dirs.GroupDir = c.Server.Parameters["dcf_data_path"]
 	if c.UsesEmbeddedStore() {
 		dirs.StoreDir = c.storeDir()
 	}

@@ -228,9 +228,6 @@ func (c Config) Validate() error {
 	engine.ValidateVariables(c.Env, v.add)
 	savedwal.Validate(c.SavedWAL, c.DataDir, v.add)
 	restore.Validate(c.Restore, v.add)
-	if c.DCF && len(c.Restore.Run) > 0 {
-		v.add("Restore", "a DCF group cannot start from a backup")
-	}
 	v.path("RunDir", c.RunDir)
 	if c.DataDir == "/" {
 		v.add("DataDir", "\"/\" cannot be a data directory")

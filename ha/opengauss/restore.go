@@ -26,6 +26,9 @@ func (iz *initializer) recoverBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := iz.forgetGroup(ctx); err != nil {
+		return err
+	}
 	if err := iz.conf.ForgetSource(ctx); err != nil {
 		return err
 	}
@@ -38,9 +41,9 @@ func (iz *initializer) recoverBackup(ctx context.Context) error {
 		return err
 	}
 	// One parse worker turns extreme RTO off, so that the ordinary recovery loop checks the target.
-	// An included file can still name the source's data_directory.
+	// An included file can still name the source's data_directory. A DCF node would start as a follower, which ignores the target.
 	server, err := iz.programs.server(ctx, "-D", iz.cfg.DataDir, "-c", "data_directory="+iz.cfg.DataDir, "-c", "hba_file="+iz.dir.RunPath(rules),
-		"-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0")
+		"-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0", "-c", "enable_dcf=off")
 	if err != nil {
 		return err
 	}
@@ -73,7 +76,7 @@ func (iz *initializer) adoptRestored(ctx context.Context) error {
 	cmd := iz.programs.current().cmd(Program{
 		Name: gsproc.Program,
 		Args: []string{"--single", "-D", iz.cfg.DataDir, "-c", "data_directory=" + iz.cfg.DataDir, "-c", "synchronous_commit=local",
-			"-c", "password_reuse_time=0", "-c", "password_reuse_max=0", "postgres"},
+			"-c", "password_reuse_time=0", "-c", "password_reuse_max=0", "-c", "enable_dcf=off", "postgres"},
 	})
 	cmd.Stdin = []byte("UPDATE pg_catalog.pg_subscription SET subenabled = false;\n")
 	if iz.user() != iz.dir.UserName {

@@ -25,6 +25,17 @@ import (
 // in another process.
 func newGroup(t *testing.T, flags ...string) *site {
 	t.Helper()
+	s := initGroup(t, flags...)
+	if s != nil {
+		s.Start(s.Hosts...)
+		s.openAdmin(s.Hosts[0])
+	}
+	return s
+}
+
+// initGroup is like newGroup, but only writes the member files.
+func initGroup(t *testing.T, flags ...string) *site {
+	t.Helper()
 	home := os.Getenv("GAUSSHOME")
 	if _, err := os.Stat(filepath.Join(home, "lib", "libdcf.so")); home == "" || err != nil {
 		t.Skip("GAUSSHOME does not name an openGauss installation with libdcf.so")
@@ -46,8 +57,6 @@ func newGroup(t *testing.T, flags ...string) *site {
 	for _, h := range s.Hosts {
 		s.Expect(h, 0, "member "+h.Name, slices.Concat(command, flags, []string{"--data-dir", h.Data})...)
 	}
-	s.Start(s.Hosts...)
-	s.openAdmin(s.Hosts[0])
 	return s
 }
 

@@ -114,7 +114,8 @@ func (s *state) members() []Member {
 		if at < 0 {
 			at, list = len(list), append(list, Member{Name: m.Name, Has: s.Current})
 		}
-		list[at].Leads = !m.Status.Tags.NeverPromote && !m.Status.Tags.Cascade
+		role := m.Status.Group.Role
+		list[at].Leads = !m.Status.Tags.NeverPromote && !m.Status.Tags.Cascade && role != ha.GroupLogger && role != ha.GroupPassive
 	}
 	slices.SortFunc(list, func(a, b Member) int { return cmp.Compare(a.Name, b.Name) })
 	return list
@@ -170,8 +171,8 @@ func (s *state) obstacle(action Action) error {
 		return refuse("a restore to %s is moving the files; wait for it, or run gausskit restore --undo", s.Target)
 	case s.Phase == Replacing || s.Phase == Starting:
 		return refuse("the cluster's records are being replaced; try again in a moment")
-	case c.Settings.Arbitration != ha.ArbitrationGrant:
-		return refuse("a cluster with arbitration %s cannot be restored in place", c.Settings.Arbitration)
+	case c.Settings.Arbitration == ha.ArbitrationStorage:
+		return refuse("the database on shared storage cannot be set aside, because gs_probackup restores only to empty volume groups")
 	case c.FollowingRev != 0:
 		return refuse("a standby cluster copies its database from its source; restore that cluster")
 	case c.Pause.Upgrade:

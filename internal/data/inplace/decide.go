@@ -228,7 +228,7 @@ func (s *state) checkRestored() verdict {
 		return verdict{failure: fmt.Sprintf("the cluster has taken the database of %s instead of the restored one", c.Identity.By)}
 	}
 	primary := c.Member(c.Reign.Holder)
-	if primary == nil || !c.Reign.Promoted || primary.Status.State != ha.StatePrimary {
+	if primary == nil || !c.Reign.Promoted || !slices.Contains([]ha.State{ha.StatePrimary, ha.StateLeading}, primary.Status.State) {
 		return verdict{waiting: "starting the restored database on " + s.describe([]ha.MemberID{s.Restorer})}
 	}
 	next := s.clone()

@@ -23,6 +23,7 @@ type Host struct {
 	DataDir  string // empty for a witness
 	RunDir   string
 	StoreDir string // empty with an external etcd
+	GroupDir string // dcf_data_path; empty without DCF
 	// Keep lists files that the configuration refers to. They stay in the run directory.
 	Keep  []string
 	Owner atomicfile.Owner
@@ -112,6 +113,11 @@ func (h Host) plan(id string) (*Plan, error) {
 	p := &Plan{ID: id}
 	if h.DataDir != "" {
 		if err := h.asUser(func() error { return h.addDatabase(p) }); err != nil {
+			return nil, err
+		}
+	}
+	if filepath.IsAbs(h.GroupDir) && !engine.Within(h.DataDir, h.GroupDir) {
+		if err := h.addEntries(h.GroupDir, func() error { return p.addBeside("the log of the DCF group", h.GroupDir, everything) }); err != nil {
 			return nil, err
 		}
 	}

@@ -1,0 +1,171 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build long && linux
+
+package members
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
+	"github.com/gausskit/gausskit/test/fixture"
+)
+
+// backedUp is an openGauss cluster with backupRepository and the untidy database.
+type backedUp struct {
+	*site
+	db     untidy.Gauss
+	writer *fixture.Writer
+}
+
+// repositoryKeys creates a repository, and returns the line of a member file that uses it.
+func (s *site) repositoryKeys() string {
+	s.MustRun(exec.Command("install", "-d", "-o", "omm", s.Path("share")))
+	return "backupRepository: {location: " + s.Path("share") + ", retention: 7d, verify: off}\n"
+}
+
+func (s *site) appendKeys(text string) {
+	for _, h := range s.Hosts {
+		s.WriteFile(h.File, s.ReadFile(h.File)+"\n"+text, 0o644)
+	}
+}
+
+// editFiles replaces a text in every member file.
+func (s *site) editFiles(old, text string) {
+	s.Helper()
+	for _, h := range s.Hosts {
+		before, after, found := strings.Cut(s.ReadFile(h.File), old)
+		if !found {
+			s.Fatalf("%s lacks %q", h.File, old)
+		}
+		s.WriteFile(h.File, before+text+after, 0o644)
+	}
+}
+
+// ownBackups waits until the cluster has recorded a backup in the archive of its present database, and lists those.
+func (b *backedUp) ownBackups(h *host) (own member.BackupArchive) {
+	b.Helper()
+	b.AwaitStatus(b.admin, "a backup", func(s ha.ClusterStatus) bool { return s.Backups.Last != 0 })
+	var list member.BackupList
+	b.Must(json.Unmarshal([]byte(b.MustRun(b.Command(h, "backup", "list", "-o", "json"))), &list))
+	at := slices.IndexFunc(list.Archives, func(a member.BackupArchive) bool { return a.Current && len(a.Backups) > 0 })
+	if at < 0 {
+		b.Fatalf("the repository has %+v, want a backup of the present database", list)
+	}
+	return list.Archives[at]
+}
+
+func (b *backedUp) startWriter(table string) {
+	var err error
+	b.app, err = gausspgx.ParseConfig(fixture.AppURL("Of_the_app1", 1, b.Hosts...))
+	b.Must(err)
+	b.writer = b.StartWriter("the application", b.Table(b.app, table), 100*time.Millisecond, 2*time.Second)
+}
+
+// moment is the content of the database at a whole second.
+type moment struct {
+	at     time.Time
+	tables untidy.Digest
+	rows   []int64 // of the writer's table
+}
+
+func (m moment) target() string { return m.at.UTC().Format("2006-01-02 15:04:05Z07:00") }
+
+// chooseSecond changes every table before and after a second, and waits until the recovery point has passed both changes.
+func (b *backedUp) chooseSecond(primary *host, step int) (m moment) {
+	b.Helper()
+	b.Must(b.db.Change(b.SQL(primary), step))
+	b.writer.Verify("the last change before the target")
+	b.writer.Stop()
+	var err error
+	m.tables, err = b.db.Digest(b.SQL(primary))
+	b.Must(err)
+	m.rows = b.Rows(b.Table(b.app, "t"))
+	m.at = time.Now().Truncate(time.Second).Add(2 * time.Second)
+	b.Until("the chosen second", func() bool { return time.Now().After(m.at) })
+	b.Exec(b.app, "DELETE FROM t")
+	b.Must(b.db.Change(b.SQL(primary), step+1))
+	changed := time.Now().UnixNano()
+	b.AwaitStatus(b.admin, "a recovery point after the target", func(s ha.ClusterStatus) bool { return s.Backups.RecoveryPoint.Time > changed })
+	b.Note("the target is %s", m.target())
+	return m
+}
+
+// hasExactly checks the rows of all tables on the members.
+func (b *backedUp) hasExactly(m moment, members ...*host) {
+	b.Helper()
+	for _, h := range members {
+		b.Await("the restored rows on "+h.Name, func() error { return b.db.Check(b.SQL(h), m.tables) })
+	}
+	if got := b.Rows(b.Table(b.app, "t")); !slices.Equal(got, m.rows) {
+		b.Fatalf("the restored table has the rows %v, want %v", got, m.rows)
+	}
+	b.Note("the cluster has the rows of %s", m.target())
+}
+
+// TestRealDCFRepository takes backups before and after a failover. It restores them to a second, first on
+// new hosts and then in place.
+func TestRealDCFRepository(t *testing.T) {
+	s := initGroup(t)
+	if s == nil {
+		return
+	}
+	b := &backedUp{site: s, db: untidy.Gauss{Database: "orders", Location: s.AddVolumes("omm") + "/far"}}
+	s.appendKeys(s.repositoryKeys())
+	s.editFiles("dcf_ssl:", "archive_timeout: 20\n    dcf_ssl:")
+	s.Start(s.Hosts...)
+	s.openAdmin(s.Hosts[0])
+	first := s.wholeGroup()
+	b.ownBackups(first)
+	b.startWriter("t")
+	s.Must(b.db.Create(s.SQL(first)))
+	s.Expect(first, 0, "backed up", "backup")
+	s.Must(b.db.Change(s.SQL(first), 1))
+
+	s.PowerOff(first)
+	b.writer.Verify("the loss of the leader's host")
+	second := s.primary(first, 1)
+	s.Must(b.db.Change(s.SQL(second), 2))
+	s.Expect(second, 0, "backed up", "backup")
+	s.Note("the backups are %+v", b.ownBackups(second))
+	want := b.chooseSecond(second, 3)
+	s.Expect(fixture.Without(s.Others(first), second)[0], 0, "found no damage", "backup", "verify")
+
+	s.PowerOff(s.Hosts...)
+	for _, h := range s.Hosts {
+		for _, suffix := range []string{"", ".run", ".store"} {
+			s.Must(os.RemoveAll(h.Data + suffix))
+		}
+	}
+	s.editFiles("  roles:", "  restore: {time: '"+want.target()+"'}\n  roles:")
+	s.FormatVolumes(s.Hosts...)
+	s.Boot(s.Hosts...)
+	s.openAdmin(s.Hosts[0])
+	leader := s.wholeGroup()
+	b.hasExactly(want, s.Hosts...)
+	b.startWriter("later")
+	s.Expect(leader, 0, "", "switchover", s.Others(leader)[0].Name, "-y")
+	b.writer.Verify("a switchover in the restored group")
+	b.writer.Stop()
+	leader = s.wholeGroup()
+	if own := b.ownBackups(leader); !strings.Contains(own.Name, "-") {
+		t.Errorf("the restored group backs up to the archive %s, want one with its restore ID", own.Name)
+	}
+
+	s.Must(b.db.Change(s.SQL(leader), 5))
+	s.Expect(leader, 0, "", "restore", "--to", want.target(), "--yes")
+	leader = s.wholeGroup()
+	b.hasExactly(want, leader)
+	b.startWriter("last")
+	b.writer.Verify("the restore in place")
+}
