@@ -35,12 +35,12 @@ func (c *Config) withArchiving(parameters map[string]string) map[string]string {
 	return all
 }
 
-// backupRole is like roleOf. The survivor of a DCF group counts as the primary, because it has the only copy of its commits.
-func backupRole(s ha.State) string {
-	if s == ha.StateMinority {
+// backupRole is like roleOf. The survivor of a DCF group counts as the primary once it writes, because it has the only copy of its commits.
+func backupRole(s ha.LocalStatus) string {
+	if s.State == ha.StateMinority && s.Writable {
 		return "primary"
 	}
-	return roleOf(s)
+	return roleOf(s.State)
 }
 
 // archiveScript keeps the script for the server's archive commands current.
@@ -126,7 +126,7 @@ func (a *archiver) apply(ctx context.Context, c *Config) error {
 // protectWALVolume keeps a failed repository from filling the primary's volume.
 func (a *archiver) protectWALVolume(ctx context.Context, c *Config) {
 	volume := diskspace.WAL(c.DataDir)
-	if _, short := volume.WALLimit(); !short || backupRole(a.node.Status().State) != "primary" {
+	if _, short := volume.WALLimit(); !short || backupRole(a.node.Status()) != "primary" {
 		return
 	}
 	account, _ := c.host().account() // the engine has already found it

@@ -86,7 +86,7 @@ func (u repositoryUpkeep) currentDuty() (d repositoryDuty) {
 	if !c.hasRepository() || !u.inCharge() {
 		return d
 	}
-	role := backupRole(u.node.Status().State)
+	role := backupRole(u.node.Status())
 	if status, _ := u.node.Cluster(); role == "primary" || role == "standby" {
 		return repositoryDuty{c.BackupRepository, status.SystemID, role == "primary"}
 	}
