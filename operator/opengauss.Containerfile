@@ -4,7 +4,8 @@
 # A database image for "engine: opengauss". Any image works that has a shell and sets GAUSSHOME, and whose
 # programs every user may run. Unpack the server's binary release into the directory opengauss, copy
 # upgrade_sql.tar.gz from the openGauss-All bundle there too, and set BASE to the distribution that the release was built for.
-# PACKAGES lists the libraries that the release needs, under that distribution's names:
+# PACKAGES lists the libraries that the release needs, under that distribution's names. For backups in S3, add rclone
+# to it, or copy that program to /usr/local/bin:
 #
 #   podman build -f opengauss.Containerfile --build-arg BASE=... -t opengauss:7.0.0 .
 ARG BASE=docker.io/openeuler/openeuler:22.03-lts

@@ -33,5 +33,5 @@ scripts:
   postremove: packaging/postremove
 # PostgreSQL is only suggested, because a host may run openGauss, a proxy or a witness instead.
 overrides:
-  deb: {suggests: [postgresql, pgbackrest, etcd-client]}
-  rpm: {suggests: [postgresql-server, pgbackrest, etcd]}
+  deb: {suggests: [postgresql, pgbackrest, rclone, etcd-client]}
+  rpm: {suggests: [postgresql-server, pgbackrest, rclone, etcd]}

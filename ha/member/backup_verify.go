@@ -32,7 +32,7 @@ type BackupVerify struct {
 	// backup. Default: the restore_command that the program writes, or else that of this member.
 	WALCommand string `json:"walCommand,omitempty" yaml:"walCommand,omitempty"`
 	// Dir is the existing directory in which the scratch directory is created. It needs room for the
-	// whole database. Default: server.runDir.
+	// whole database. With openGauss and S3, backups and restores also pass through it. Default: server.runDir.
 	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`
 }
 

@@ -97,6 +97,7 @@ func (c *Config) Check() error {
 		return joined(k.list)
 	}
 	k.knownParameters()
+	k.rclone()
 	if _, err := os.Stat(filepath.Join(c.DataDir, "PG_VERSION")); errors.Is(err, fs.ErrNotExist) {
 		k.passwords()
 		k.newGroup()

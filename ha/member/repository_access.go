@@ -28,12 +28,18 @@ type repositoryAccess struct {
 	cluster   string
 	member    backuprepo.Claimant
 	retention string // of backupRepository; a restore needs none
+	staging   string // see [backuprepo.Setup].Staging
+	termless  bool
 }
 
 // ownRepository returns the access to backupRepository.
 func (c *Config) ownRepository() repositoryAccess {
 	r := c.BackupRepository
-	return repositoryAccess{host: c.host(), key: repositoryKey, place: r.place(), cluster: c.Cluster, member: c.claimant(), retention: r.Retention}
+	return repositoryAccess{
+		host: c.host(), key: repositoryKey, place: r.place(), cluster: c.Cluster, member: c.claimant(), retention: r.Retention,
+		staging:  filepath.Join(cmp.Or(c.BackupVerify.Dir, c.runDir()), fmt.Sprintf("gausskit-%s-%s", c.Cluster, c.Name)),
+		termless: c.Settings.Arbitration != ha.ArbitrationGrant,
+	}
 }
 
 func (c *Config) claimant() backuprepo.Claimant {
@@ -66,6 +72,8 @@ func (r repositoryAccess) open(ctx context.Context) (backuprepo.Setup, error) {
 	}
 	s.Cluster = r.cluster
 	s.Member = r.member
+	s.Staging = r.staging
+	s.Termless = r.termless
 	s.User = local.account.User
 	s.Env = local.env
 	s.Superuser = local.dsn.User
@@ -76,6 +84,9 @@ func (r repositoryAccess) open(ctx context.Context) (backuprepo.Setup, error) {
 		return s, r.host.origin.problem(r.key+".location", "%v", err)
 	}
 	if s.Program, err = r.findTool(local.bin); err != nil {
+		return s, r.host.origin.problem(r.key, "%v", err)
+	}
+	if s.Rclone, err = r.findRclone(); err != nil {
 		return s, r.host.origin.problem(r.key, "%v", err)
 	}
 	if s.S3, err = r.place.S3.read(); err != nil {
@@ -116,12 +127,38 @@ func (r repositoryAccess) findTool(bin string) (string, error) {
 		}
 		return path, nil
 	}
-	for _, name := range []string{"pgbackrest", "/usr/local/bin/pgbackrest", "/usr/bin/pgbackrest"} {
-		if path, err := exec.LookPath(name); err == nil {
+	return findProgram("pgbackrest", "install pgBackRest on every host")
+}
+
+// findRclone returns the path of rclone, or "" if the repository does not need it.
+func (r repositoryAccess) findRclone() (string, error) {
+	s := r.host.repositorySetup()
+	s.Location, _ = backuprepo.ParseLocation(r.place.Location) // an invalid one needs nothing
+	if !s.NeedsRclone() {
+		return "", nil
+	}
+	return findProgram("rclone", "openGauss needs it for a location in S3, so install rclone 1.60 or later on every host")
+}
+
+func findProgram(name, advice string) (string, error) {
+	for _, candidate := range []string{name, "/usr/local/bin/" + name, "/usr/bin/" + name} {
+		if path, err := exec.LookPath(candidate); err == nil {
 			return path, nil
 		}
 	}
-	return "", errors.New("cannot find pgbackrest in PATH; install pgBackRest on every host")
+	return "", fmt.Errorf("cannot find %s in PATH; %s", name, advice)
+}
+
+// rclone reports a repository that cannot work because this host lacks rclone.
+func (k *checker) rclone() {
+	repositories := []repositoryAccess{k.c.ownRepository()}
+	if source := k.c.sourceRepository(); source.key == sourceKey {
+		repositories = append(repositories, source)
+	}
+	for _, r := range repositories {
+		_, err := r.findRclone()
+		k.add(err != nil, r.key, "%v", err)
+	}
 }
 
 // warnings reports a tool or credentials that this host lacks, and a tool that is too old.

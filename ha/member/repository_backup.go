@@ -253,6 +253,23 @@ func (b *repositoryBackups) lock(ctx context.Context, out io.Writer) (io.Closer,
 	return f, nil
 }
 
+// removeStaged frees the space that a killed backup or restore has used on its way to or from a bucket.
+func (b *repositoryBackups) removeStaged(ctx context.Context) error {
+	if left := (backuprepo.Setup{Staging: b.access.staging}); !left.HasStaged() {
+		return nil
+	}
+	lock, err := b.lock(ctx, io.Discard)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	s, err := b.access.open(ctx)
+	if err != nil {
+		return err
+	}
+	return s.RemoveStaged(ctx)
+}
+
 // take implements [Config.RunBackup] for backupRepository.
 func (b *repositoryBackups) take(ctx context.Context, out io.Writer, args []string) error {
 	known := []string{fullBackup, incrementalBackup, startOver, takeOver, dropFuture}

@@ -22,7 +22,7 @@ type BackupRepository struct {
 	Location string `json:"location,omitempty" yaml:"location,omitempty"`
 	// Retention is how far back the database can be restored, in days or weeks, such as 14d or 4w. Required.
 	Retention string `json:"retention,omitempty" yaml:"retention,omitempty"`
-	// S3 configures the access to the bucket. PostgreSQL only.
+	// S3 configures the access to the bucket. With openGauss, every host needs rclone.
 	S3 S3 `json:"s3,omitzero" yaml:"s3,omitempty"`
 	// Full is when the primary takes a full backup, in the format of backupSchedule. Default @weekly.
 	Full string `json:"full,omitempty" yaml:"full,omitempty"`
@@ -116,9 +116,6 @@ func (k *checker) repository(key string, r Repository) {
 		k.add(r.S3 != S3{}, key+".s3", "needs a location that begins with s3://")
 		home := at.Below(k.c.Cluster).Path
 		k.add(engine.Within(k.c.DataDir, home) || engine.Within(k.c.runDir(), home), key+".location", "%s must be outside dataDir and server.runDir", home)
-	case k.c.Engine == OpenGauss:
-		k.add(true, key+".location",
-			"S3 is not supported with openGauss, whose gs_probackup cannot archive WAL or expire backups there; use a directory that all hosts share")
 	default:
 		_, _, err := backuprepo.ParseEndpoint(r.S3.Endpoint)
 		given := r.S3.Endpoint != "" || k.c.origin.has(key+".s3.endpoint") // an unset variable of a template must not select AWS

@@ -5,10 +5,12 @@ package member
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestMistakesInBackupRepository(t *testing.T) {
@@ -35,7 +37,6 @@ func TestMistakesInBackupRepository(t *testing.T) {
 		bucket + "endpoint: 'http://minio:9000'}}":              "want https",
 		bucket + "endpoint: 'https://k:hunter2@minio/b'}}":      "without the bucket",
 		bucket + "endpoint: ''}}":                               "s3.endpoint: want",
-		bucket + "}}, engine: opengauss":                        "not supported with openGauss",
 		dir + "backupSchedule: '@daily'":                        "backupSchedule: cannot be combined",
 		dir + "server: {parameters: {archive_command: x}}":      "archive_command: cannot be combined",
 		dir + "setup: {restore: {}}":                            "want a time",
@@ -48,6 +49,25 @@ func TestMistakesInBackupRepository(t *testing.T) {
 		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
 			t.Errorf("%s: got %v, want %q", keys, err, want)
 		}
+	}
+}
+
+func TestCheckRefusesABucketOfOpenGaussWithoutRclone(t *testing.T) {
+	bin := t.TempDir()
+	t.Setenv("PATH", bin)
+	if path, err := findProgram("rclone", ""); err == nil {
+		t.Skipf("this host has %s", path)
+	}
+	const bucket = "location: 's3://b', s3: {accessKey: {env: A}, secretKey: {env: S}}"
+	c, err := Parse("file", []byte("{cluster: c, name: m, address: '127.0.0.1:5432', dataDir: /d, engine: opengauss, replication: {password: {env: P}}, "+
+		"backupRepository: {retention: 1d, "+bucket+"}, setup: {restore: {repository: {"+bucket+"}}}}"))
+	testkit.Must(t, err)
+	if got := fmt.Sprint(c.Check()); strings.Count(got, "cannot find rclone") != 2 {
+		t.Errorf("Check() = %s, want a missing rclone for both repositories", got)
+	}
+	testkit.Must(t, os.WriteFile(bin+"/rclone", nil, 0o700))
+	if got := fmt.Sprint(c.Check()); strings.Contains(got, "rclone") {
+		t.Errorf("with rclone, Check() = %s, want no complaint about it", got)
 	}
 }
 

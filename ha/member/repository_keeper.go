@@ -187,6 +187,9 @@ func (k *repositoryKeeper) run(ctx context.Context) {
 // round reads the catalog, and does the work that is due.
 func (k *repositoryKeeper) round(ctx context.Context, cue repositoryCue) error {
 	backups := cue.config.repositoryBackups()
+	if err := backups.removeStaged(ctx); err != nil {
+		return err
+	}
 	if k.duty.primary {
 		lock, err := backups.lock(ctx, io.Discard)
 		if err != nil {

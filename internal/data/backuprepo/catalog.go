@@ -49,7 +49,7 @@ type Backup struct {
 	external string // gs_probackup's list of the directories that it has copied besides the data directory
 	parent   string // the label of the backup on which an incremental one depends
 	owners   string // pgBackRest's ownersAnnotation
-	stored   int64  // the size of its own files in pgBackRest's repository
+	stored   int64  // the size of its own files in the repository; 0 for gs_probackup in a directory
 
 	// [Tool.ReadWAL] sets the following fields.
 

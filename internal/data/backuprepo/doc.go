@@ -3,6 +3,7 @@
 
 // Package backuprepo operates a cluster's backup repository with pgBackRest or gs_probackup. It configures
 // and runs the tool, reads its catalog, and decides which backup to take, to restore or to expire.
+// For gs_probackup, rclone moves the files to and from a bucket.
 //
 // A repository has one directory for each cluster name, and in it one archive for each database that the
 // cluster has had: a stanza of pgBackRest, or an instance of gs_probackup. The archive's name is derived from

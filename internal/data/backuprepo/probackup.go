@@ -42,15 +42,13 @@ func (p probackup) command(name, archive string, args ...string) command.Cmd {
 // A primary records its term before it stores a segment, so a predecessor that finds the segment also finds the term.
 // The predecessor's archiver then fails, which keeps its later segments out. The manager also runs the script, with
 // copies of segments. It then records the term only on a primary, because a standby's term_file can be from a failed promotion.
-const archiveScript = `[ ! -e "$3" ] || archive=$archive-$(tr -cd 0-9- <"$3")
-file=$home/wal/$archive/$2.gz terms=$home/terms/$archive term=0
+const archiveScript = findArchive + `file=$home/wal/$archive/$2.gz terms=$home/terms/$archive
 [ -d "$home/wal/$archive" ] || { echo "$home/wal/$archive does not exist; the primary creates it before the first backup"; exit 1; }
 permitted
 part=$(mktemp "$home/wal/$archive/.part-XXXXXXXX")
 trap 'rm -f "$part"' EXIT
-[ ! -s term_file ] || term=$(($(od -An -N4 -tu4 term_file)))
-mkdir -p "$terms"
-if { [ "$1" -ef "pg_xlog/$2" ] || [ "${GAUSSKIT_ON_PRIMARY-}" = true ]; } && [ ! -e "$terms/$term" ]; then
+` + readTerm + `mkdir -p "$terms"
+if ` + onPrimary + ` && [ ! -e "$terms/$term" ]; then
 	touch "$terms/$term"
 	sync "$terms"
 fi
@@ -72,6 +70,13 @@ if [ -e "$part" ] && ! cmp -s "$part" "$file" && ! gzip -dc "$file" | cmp -s - "
 fi
 sync "$home/wal/$archive"
 `
+
+// The parts that archiveScript shares with bucketArchiveScript. Both run in the data directory.
+const (
+	findArchive = `[ ! -e "$3" ] || archive=$archive-$(tr -cd 0-9- <"$3")` + "\n"
+	readTerm    = "term=0\n[ ! -s term_file ] || term=$(($(od -An -N4 -tu4 term_file)))\n"
+	onPrimary   = `{ [ "$1" -ef "pg_xlog/$2" ] || [ "${GAUSSKIT_ON_PRIMARY-}" = true ]; }`
+)
 
 func (p probackup) Script() string {
 	return p.scriptHead() + "unset LD_LIBRARY_PATH\nhome=" + quote.Shell(p.path()) + "\nrun() {\n" + archiveScript + "}\n" + p.scriptTail()
@@ -101,14 +106,19 @@ func (p probackup) List(ctx context.Context) (Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := parseControls(string(out))
+	return parseCatalog(string(out)), nil
+}
+
+// parseCatalog is like parseControls, but does not rely on dates in the future.
+func parseCatalog(text string) Catalog {
+	all := parseControls(text)
 	for _, a := range all {
 		// The positions come second, because those of a replaced primary can be ahead of its successor's.
 		if len(a.Future(time.Now())) > 0 {
 			slices.SortFunc(a.Backups, byPosition)
 		}
 	}
-	return all, nil
+	return all
 }
 
 // parseControls reads the lines of a catalog's control files, each as ./INSTANCE/BACKUP/FILE:KEY = VALUE.
@@ -124,7 +134,7 @@ func parseControls(text string) Catalog {
 		if !archiveName.MatchString(parts[0]) {
 			continue
 		}
-		archives[parts[0]] = Archive{Name: parts[0], Owners: owners[parts[0]]}
+		archives[parts[0]] = Archive{Name: parts[0]}
 		if key, value, ok := strings.Cut(setting, "="); ok && len(parts) == 3 {
 			id := [2]string(parts)
 			if controls[id] == nil {
@@ -132,6 +142,9 @@ func parseControls(text string) Catalog {
 			}
 			controls[id][strings.TrimSpace(key)] = strings.Trim(value, " '\r\n")
 		}
+	}
+	for name := range archives {
+		archives[name] = Archive{Name: name, Owners: owners[name]}
 	}
 	for id, c := range controls {
 		finished := c["status"] == "OK" || c["status"] == "DONE"
@@ -147,10 +160,11 @@ func parseControls(text string) Catalog {
 			continue
 		}
 		size, _ := strconv.ParseInt(c["pgdata-bytes"], 10, 64) // optional
-		from, _ := ha.ParseLSN(c["start-lsn"])                 // only for RecycleTracking
+		from, _ := ha.ParseLSN(c["start-lsn"])                 // without it, nothing is recycled and no WAL expires
+		stored, _ := strconv.ParseInt(c[storedKey], 10, 64)    // only in a bucket
 		a := archives[id[0]]
 		a.Backups = append(a.Backups, Backup{Label: id[1], Full: c["backup-mode"] == "FULL", Size: size, Note: parseNote(c["note"]),
-			Omitted: omittedBy(c), external: c["external-dirs"], StartLSN: from, parent: c["parent-backup-id"],
+			Omitted: omittedBy(c), external: c["external-dirs"], StartLSN: from, parent: c["parent-backup-id"], stored: stored,
 			Start: start, End: end.Add(time.Second), EndLSN: lsn, EndSegment: restore.SegmentAt(uint32(timeline), lsn-1, gaussSegmentSize)})
 		archives[id[0]] = a
 	}
@@ -274,7 +288,7 @@ func (p probackup) Delete(ctx context.Context, archive string) error {
 }
 
 func (p probackup) Restore(ctx context.Context, archive, backup string) (run []string, walCommand string, env []string, err error) {
-	tablespaces, err := p.shell(ctx, shortTimeout, `[ ! -e "$1" ] || cat "$1"`, p.path("backups", archive, backup, "database", "tablespace_map"))
+	tablespaces, err := p.tablespaceMap(ctx, archive, backup)
 	if err != nil {
 		return nil, "", nil, err
 	}
@@ -282,8 +296,18 @@ func (p probackup) Restore(ctx context.Context, archive, backup string) (run []s
 	if err != nil {
 		return nil, "", nil, err
 	}
-	script := restoreScript(string(tablespaces), filepath.SplitList(a.labeled(backup).external))
-	run = append([]string{"/bin/sh", "-c", script, p.Program}, p.command("restore", archive, "-i", backup).Args...)
+	run = p.restoreCommand(archive, a.labeled(backup), tablespaces)
 	file := strings.ReplaceAll(quote.Shell(p.path("wal", archive)), "%", "%%") + "/%f.gz"
 	return run, "test -e " + file + " && gzip -dc " + file + ` > "%p"`, nil, nil
+}
+
+// tablespaceMap returns the content of a backup's tablespace_map, which is empty if it has none.
+func (p probackup) tablespaceMap(ctx context.Context, archive, backup string) (string, error) {
+	out, err := p.shell(ctx, shortTimeout, `[ ! -e "$1" ] || cat "$1"`, p.path("backups", archive, backup, "database", "tablespace_map"))
+	return string(out), err
+}
+
+func (p probackup) restoreCommand(archive string, b Backup, tablespaceMap string) []string {
+	script := restoreScript(tablespaceMap, filepath.SplitList(b.external))
+	return append([]string{"/bin/sh", "-c", script, p.Program}, p.command("restore", archive, "-i", b.Label).Args...)
 }

@@ -144,6 +144,22 @@ func (l *Listings) read(dirs []string, capacity int, list func(dir string) ([]st
 	return all, nil
 }
 
+// lackedFiles returns [Reach].Missing if a backup is incomplete. It checks a complete one only once an hour.
+func (l *Listings) lackedFiles(ctx context.Context, a Archive, b Backup, findIncomplete func(context.Context, *Archive) error) (string, error) {
+	if l.complete == b.Label && time.Since(l.completeAt) <= time.Hour {
+		return "", nil
+	}
+	a.Backups = slices.Clone(a.Backups)
+	if err := findIncomplete(ctx, &a); err != nil {
+		return "", err
+	}
+	if a.labeled(b.Label).Incomplete {
+		return "files that backup " + b.Label + " needs", nil
+	}
+	l.complete, l.completeAt = b.Label, time.Now()
+	return "", nil
+}
+
 // names lists one directory of the repository. A missing directory is empty.
 func (p pgBackRest) names(ctx context.Context, dir string) ([]string, error) {
 	out, err := p.run(ctx, shortTimeout, p.command(briefIO, "repo-ls", dir))
@@ -190,15 +206,8 @@ func (p pgBackRest) Reach(ctx context.Context, a Archive, seen *Listings) (Reach
 	if b.Label == "" {
 		return Reach{}, nil
 	}
-	if seen.complete != b.Label || time.Since(seen.completeAt) > time.Hour {
-		a.Backups = slices.Clone(a.Backups)
-		if err := p.findIncomplete(ctx, &a); err != nil {
-			return Reach{}, err
-		}
-		if a.labeled(b.Label).Incomplete {
-			return Reach{Backup: b, Missing: "files that backup " + b.Label + " needs"}, nil
-		}
-		seen.complete, seen.completeAt = b.Label, time.Now()
+	if missing, err := seen.lackedFiles(ctx, a, b, p.findIncomplete); missing != "" || err != nil {
+		return Reach{Backup: b, Missing: missing}, err
 	}
 	labels, err := p.names(ctx, "backup/"+a.Name)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 func (s Setup) CreateTablespaces(ctx context.Context, archive, backup string) error {
 	list := pgBackRest{s}.tablespaceLocations
 	if s.Gauss {
-		list = probackup{s}.tablespaceLocations
+		list = s.gaussTablespaceLocations
 	}
 	locations, err := list(ctx, archive, backup)
 	if err != nil {
@@ -58,9 +58,13 @@ func (p pgBackRest) tablespaceLocations(ctx context.Context, archive, backup str
 	return dirs, nil
 }
 
-func (p probackup) tablespaceLocations(ctx context.Context, archive, backup string) (dirs []string, err error) {
-	out, err := p.shell(ctx, shortTimeout, `[ ! -e "$1" ] || cat "$1"`, p.path("backups", archive, backup, "database", "tablespace_map"))
-	for line := range strings.Lines(string(out)) {
+func (s Setup) gaussTablespaceLocations(ctx context.Context, archive, backup string) (dirs []string, err error) {
+	read := probackup{s}.tablespaceMap
+	if s.NeedsRclone() {
+		read = gaussBucket{s}.tablespaceMap
+	}
+	text, err := read(ctx, archive, backup)
+	for line := range strings.Lines(text) {
 		if _, location, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " "); relativeLocation(location) == "" {
 			dirs = append(dirs, location)
 		}

@@ -30,8 +30,12 @@ type Setup struct {
 	Cluster  string
 	Days     int // the retention period
 	Member   Claimant
+	// Termless is true with DCF and shared storage, where openGauss chooses a primary without a new term_file.
+	Termless bool
 
 	Program         string // the absolute path of the tool
+	Rclone          string // that of rclone, if NeedsRclone
+	Staging         string // begins the paths of the temporary directories, if NeedsRclone
 	BinDir          string // has the server's programs
 	DataDir, RunDir string
 	SocketDir       string
@@ -81,11 +85,17 @@ type Maintainer interface {
 
 // Tool returns the tool for the kind of database.
 func (s Setup) Tool() Tool {
-	if s.Gauss {
+	switch {
+	case s.NeedsRclone():
+		return gaussBucket{s}
+	case s.Gauss:
 		return probackup{s}
 	}
 	return pgBackRest{s}
 }
+
+// NeedsRclone reports whether the tool cannot use the location by itself.
+func (s Setup) NeedsRclone() bool { return s.Gauss && s.Location.Bucket != "" }
 
 // readArchive lists the backups of one archive. A missing archive has none.
 func readArchive(ctx context.Context, t Tool, name string) (Archive, error) {
@@ -227,6 +237,7 @@ var (
 
 // explain reduces a tool's output to its first error, preceded by the usual cause.
 func explain(output string) string {
+	output = lastRcloneError(output)
 	if _, rest, found := strings.Cut(output, "ERROR: "); found {
 		output = rest
 	}
@@ -237,16 +248,18 @@ func explain(output string) string {
 		text += ", " + m[1]
 	}
 	for _, known := range [][]string{
-		{"the repository is full", "No space left", "quota exceeded", "QuotaExceeded", "StorageFull", "failed with 507", "[507]"},
+		{"the repository is full", "No space left", "quota exceeded", "QuotaExceeded", "StorageFull", "failed with 507", "[507]", "StatusCode: 507", "status code: 507"},
 		{"pgBackRest is too old for this PostgreSQL; upgrade it on every host", "unexpected control version", "unexpected WAL magic"},
 		{"this host's clock is wrong", "RequestTimeTooSkewed"},
 		{"the last backup is dated in the future; check the clocks of all hosts", "is not later than latest backup label"},
 		{"the bucket is in another region; set s3.region", "AuthorizationHeaderMalformed", "failed with 301"},
-		{"the credentials are wrong, or lack a permission; check s3.accessKey and s3.secretKey", "failed with 403", "failed with 401", "AuthorizationQueryParametersError"},
-		{"the bucket does not exist", "NoSuchBucket"},
-		{"the S3 server reports an error, and may be full", "failed with 500", "[500]"},
-		{"the server's certificate is not accepted; check s3.ca and s3.endpoint", "verify certificate", "in certificate", "CA certificate"},
-		{"the repository is unreachable", "unable to get address", "timeout connecting", "waiting for read from", "] Connection refused", "No route to host", "is unreachable"},
+		{"the credentials are wrong, or lack a permission; check s3.accessKey and s3.secretKey", "failed with 403", "failed with 401",
+			"AuthorizationQueryParametersError", "StatusCode: 403", "status code: 403", "StatusCode: 401", "status code: 401"},
+		{"the bucket does not exist", "NoSuchBucket", "directory not found"},
+		{"the S3 server reports an error, and may be full", "failed with 500", "[500]", "StatusCode: 500", "status code: 500"},
+		{"the server's certificate is not accepted; check s3.ca and s3.endpoint", "verify certificate", "in certificate", "CA certificate", "x509: "},
+		{"the repository is unreachable", "unable to get address", "timeout connecting", "waiting for read from", "] Connection refused", "No route to host", "is unreachable",
+			"dial tcp", "i/o timeout", "timeout awaiting response", "TLS handshake timeout"},
 	} {
 		if slices.ContainsFunc(known[1:], func(sign string) bool { return strings.Contains(text, sign) }) {
 			return fmt.Sprintf("%s (%.300s)", known[0], text)

@@ -89,8 +89,28 @@ type survey struct {
 // covers reports whether the survey describes the archive that a replay has read.
 func (s survey) covers(r *Replay) bool { return s.exact || slices.Contains(s.segments, r.first) }
 
+// ListVariable is the variable in which a repository gives a restore the shell command that lists its archive.
+// The names of the segments in its output are separated by white space or slashes.
+const ListVariable = "GAUSSKIT_LIST_WAL"
+
+// listByVariable returns the segments that the command in [ListVariable] lists, if there is one.
+func (j *Job) listByVariable(ctx context.Context) []string {
+	if !slices.ContainsFunc(j.withChosen(j.Environment), func(v string) bool { return strings.HasPrefix(v, ListVariable+"=") }) {
+		return nil
+	}
+	out, err := j.shell(ctx, `eval "$`+ListVariable+`"`)
+	if err != nil {
+		j.Log.Warn("cannot list the WAL archive; the restore will look for gaps file by file", zap.Error(err))
+		return nil
+	}
+	words := strings.Fields(strings.ReplaceAll(string(out.Stdout), "/", " "))
+	return slices.DeleteFunc(words, func(word string) bool { return !IsSegment(word) })
+}
+
 // surveyArchive lists the archive, if the command shows how.
 func (j *Job) surveyArchive(ctx context.Context) (s survey) {
+	s.segments = j.listByVariable(ctx)
+	s.exact = len(s.segments) > 0
 	if info := infoCommand(j.walCommand); info != "" {
 		out, err := j.shell(ctx, info)
 		if err == nil {

@@ -34,6 +34,7 @@ import (
 const (
 	Bucket    = "backups"
 	AccessKey = "test-access-key"
+	ReaderKey = "test-reader-key" // has the same secret, and cannot write
 	SecretKey = "test/secret+key'with$signs"
 )
 
@@ -58,13 +59,26 @@ func Program(t testing.TB) string {
 	return ""
 }
 
+// Rclone returns the path of rclone, or skips the test.
+func Rclone(t testing.TB) string {
+	t.Helper()
+	for _, name := range []string{"rclone", "/opt/gausskit-rclone/bin/rclone"} {
+		if path, err := exec.LookPath(name); err == nil {
+			return path
+		}
+	}
+	t.Skip("rclone is not installed")
+	return ""
+}
+
 // Start runs a server on a local IP address until the test ends, with its files in a new directory. The server
 // needs several seconds before it stores objects; see [Server.Await].
 func Start(t testing.TB, dir, ip string) *Server {
 	t.Helper()
 	program := Program(t)
-	identities := fmt.Sprintf(`{"identities": [{"name": "test", "credentials": [{"accessKey": %q, "secretKey": %q}], "actions": ["Read", "List", "Write"]}]}`,
-		AccessKey, SecretKey)
+	identities := fmt.Sprintf(`{"identities": [
+		{"name": "test", "credentials": [{"accessKey": %q, "secretKey": %[3]q}], "actions": ["Read", "List", "Write"]},
+		{"name": "reader", "credentials": [{"accessKey": %[2]q, "secretKey": %[3]q}], "actions": ["Read", "List"]}]}`, AccessKey, ReaderKey, SecretKey)
 	ports, err := freeport.Take(8)
 	if err := errors.Join(err, os.Mkdir(dir, 0o755), writeCertificate(dir, ip),
 		os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600)); err != nil {

@@ -2054,9 +2054,6 @@ spec:
             - message: setup.sql, ldap and standbyOf need the engine postgresql
               rule: self.engine == 'postgresql' || !((has(self.setup) && has(self.setup.sql))
                 || has(self.ldap) || has(self.standbyOf))
-            - message: gs_probackup cannot archive to S3; use a directory
-              rule: self.engine == 'postgresql' || !(self.?backupRepository.?s3.hasValue()
-                || self.?restore.?repository.?s3.hasValue())
           status:
             description: Status is the observed state of a cluster.
             properties:

@@ -66,7 +66,6 @@ const (
 // +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !(has(self.partner) || has(self.pooler) || has(self.storage.wal))",message="partner, pooler and storage.wal need the engine postgresql"
 // +kubebuilder:validation:XValidation:rule="!has(self.restore) || has(self.restore.claimName) || has(self.restore.repository) || has(self.backupRepository)",message="restore needs a claimName, a repository or backupRepository"
 // +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !((has(self.setup) && has(self.setup.sql)) || has(self.ldap) || has(self.standbyOf))",message="setup.sql, ldap and standbyOf need the engine postgresql"
-// +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !(self.?backupRepository.?s3.hasValue() || self.?restore.?repository.?s3.hasValue())",message="gs_probackup cannot archive to S3; use a directory"
 type Spec struct {
 	// The type of database server.
 	// +kubebuilder:validation:Enum=postgresql;opengauss

@@ -62,7 +62,6 @@ func testValidation(s *server) {
 		{"new", plainSpec + "backup: {claimName: b, schedule: '0 0 3 * * *'}", "five fields"},
 		{"new", plainSpec + "restore: {claimName: b, time: yesterday}", "date-time"},
 		{"new", plainSpec + "restore: {claimName: b, cluster: ../other}", "spec.restore.cluster"},
-		{"new", plainSpec + "engine: opengauss, backupRepository: {location: 's3://b', retention: 7d, s3: {secretName: s}}", "use a directory"},
 		{"a.b", plainSpec, "the name must begin with a letter"},
 		{strings.Repeat("a", 41), plainSpec, "at most 40"},
 		{"old", plainSpec + "engine: opengauss", "the engine cannot be changed"},
