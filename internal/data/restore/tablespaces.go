@@ -117,7 +117,7 @@ func linkedByAnother(link, dataDir string) bool {
 	name, inside := strings.CutPrefix(link, filepath.Clean(dataDir)+"/")
 	processes, _ := filepath.Glob("/proc/[0-9]*/cwd") // fails only for a malformed pattern
 	return inside && slices.ContainsFunc(processes, func(dir string) bool {
-		return !sameFile(dir, dataDir) && sameFile(link, filepath.Join(dir, name))
+		return !sameFile(dir, dataDir) && sameFile(link, asServerSees(filepath.Join(dir, name)))
 	})
 }
 
