@@ -25,7 +25,9 @@ func (c *Cluster) outlook(restart time.Duration) *outage.Cluster {
 		return attached && m.Alive() && !m.cascades(c)
 	}
 	leads := func(m *Member) bool { return follows(m) && m.couldLead(c) && !m.Status.Lags && m.Status.Short == 0 }
+	primary := c.Member(c.Reign.Holder)
 	out := &outage.Cluster{
+		Gauss:   primary != nil && primary.Status.ServerProduct == "openGauss",
 		Restart: restart, Paused: c.Paused(), Elects: !c.Paused() && !set.Approve && rulesHold(c.Rules, c.Members, leads),
 		Lossless: !asynchronous(c.Rules), Quorum: c.Reign.Quorum, K: set.Durability.K, Degrade: set.Durability.Degrade,
 		LimitSet: c.Settings.RestartLimit != 0, RestartLimit: set.RestartLimit,

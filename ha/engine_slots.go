@@ -77,6 +77,16 @@ func slotSpec(c *Cluster, self MemberID, state State) (SlotSpec, bool) {
 	return spec, true
 }
 
+// groupSuccessors returns the members that a DCF group could elect in place of its leader.
+func groupSuccessors(c *Cluster) (names []MemberID) {
+	for i := range c.Members {
+		if c.Members[i].Status.Group.Role == GroupFollower {
+			names = append(names, c.Members[i].Name)
+		}
+	}
+	return names
+}
+
 // needsSlotOn reports whether m streams from the named member, or will do so once m is running
 // again.
 func (m *Member) needsSlotOn(name MemberID, leads bool) bool {
@@ -109,6 +119,9 @@ func (n *Node) keepSlots(ctx context.Context, keeper SlotKeeper) {
 		cluster, status := n.mu.cluster, n.mu.status
 		n.mu.Unlock()
 		spec, ok := slotSpec(cluster, n.cfg.Name, status.State)
+		if cluster != nil && cluster.Settings.Arbitration.hasGroup() && status.State == StateLeading {
+			spec.Uncopied = uncopiedSlots(cluster, n.cfg.Name, groupSuccessors(cluster))
+		}
 		atRisk, uncopiedSince = slotsAtRisk(spec.Uncopied, uncopiedSince, time.Now())
 		n.Warn(AlarmSlotsAtRisk, atRisk)
 		if !ok || status.StoreProblem != "" {

@@ -72,7 +72,7 @@ func (s Settings) arbitrationFaults() (f fields.Faults) {
 		f.Report(s.Approve, "Approve: not allowed with Arbitration dcf, where the group elects its own leader")
 		f.Report(s.AskPrimary, "AskPrimary: not allowed with Arbitration dcf, where the group elects its own leader")
 	case ArbitrationStorage:
-		f.Report(s.Durability != (Durability{}), "Durability: not allowed with Arbitration shared storage, which has a single copy of the data")
+		f.Report(s.Durability != (Durability{}), "Durability: not allowed with Arbitration shared storage, where the cluster has a single copy of the data")
 		f.Report(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration shared storage; set member priorities instead")
 		f.Report(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration shared storage, which always fences at the storage", s.Fencing)
 		f.Report(s.AskPrimary, "AskPrimary: not allowed with Arbitration shared storage, where standbys do not detect failures")

@@ -236,7 +236,7 @@ type Replication struct {
 	Networks []string `json:"networks,omitempty" yaml:"networks,omitempty"`
 	// Params are additional libpq parameters for replication connections, such as sslmode,
 	// sslrootcert, sslcert, sslkey and require_auth. If sslmode is require or stricter, the members' pg_hba.conf rule
-	// matches only TLS connections. PostgreSQL only. Default sslmode: prefer, or verify-full with tls.
+	// matches only TLS connections. openGauss takes only the first four. Default sslmode: prefer, or verify-full with tls.
 	Params map[string]string `json:"params,omitempty" yaml:"params,omitempty"`
 	// ClientCert requires a client certificate from the replication user, in addition to its
 	// password: verify-ca or verify-full. The member presents sslcert and sslkey from params. PostgreSQL only.
@@ -260,7 +260,7 @@ type Peer struct {
 
 // Server configures the database server.
 type Server struct {
-	// Listen is the value of listen_addresses. Default: the host of address.
+	// Listen is the value of listen_addresses. Default: the host of address, and with openGauss also 127.0.0.1 if the port is free there.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
 	// Parameters are server parameters for this member, such as shared_buffers. They override the
 	// cluster's parameters; see docs/operate/parameters.md. A reload applies them to the running server.
@@ -295,18 +295,18 @@ type Server struct {
 	// Superuser is the name of the database's superuser. PostgreSQL only. Default postgres.
 	Superuser string `json:"superuser,omitempty" yaml:"superuser,omitempty"`
 	// CopyInPlace deletes the old data before copying, instead of afterwards. This needs half the
-	// disk space, but a failed copy leaves no data. PostgreSQL only. Default false.
+	// disk space, but a failed copy leaves no data. openGauss always copies in place. Default false.
 	CopyInPlace bool `json:"copyInPlace,omitempty" yaml:"copyInPlace,omitempty"`
 	// PrewarmRate makes a standby load the blocks that are in its upstream's shared buffers into the page
-	// cache, at most this much per second. Every member needs pg_prewarm in shared_preload_libraries.
-	// PostgreSQL only. Default: nothing is loaded.
+	// cache, at most this much per second. With PostgreSQL, every member needs pg_prewarm in
+	// shared_preload_libraries. Default: nothing is loaded.
 	PrewarmRate ha.Bytes `json:"prewarmRate,omitempty" yaml:"prewarmRate,omitempty"`
 	// Copy is the program that fills a new member's data directory, such as [pgbackrest, restore]. If it
-	// fails, pg_basebackup is used. Such a member creates no new database; see setup.create. PostgreSQL
-	// only. It times out after 24 h by default.
+	// fails, pg_basebackup or gs_ctl build is used. Such a member creates no new database; see setup.create.
+	// It times out after 24 h by default.
 	Copy Program `json:"copy,omitzero" yaml:"copy,omitempty"`
 	// AfterCopy is a program that corrects the upstream's configuration files after each copy or rewind. If it
-	// fails, the data is copied again. PostgreSQL only. It times out after 24 h by default.
+	// fails, the data is copied again. It times out after 24 h by default.
 	AfterCopy Program `json:"afterCopy,omitzero" yaml:"afterCopy,omitempty"`
 	// SavedWAL configures how a member saves WAL that a rewind or a new copy of the database would
 	// discard.
@@ -314,8 +314,8 @@ type Server struct {
 	// KeepStandby leaves a standby's server running when its manager exits. Default false.
 	KeepStandby bool `json:"keepStandby,omitempty" yaml:"keepStandby,omitempty"`
 	// WriteProbe is the action when a test write, made every 5 s, keeps failing. With "handOver", a
-	// primary switches over after 10 s if it can; "tell" only reports. Such a member is not promoted. Not
-	// for DCF or shared storage. Default handOver.
+	// primary switches over after 10 s if it can; "tell" only reports. Such a member is not promoted,
+	// except by a DCF group. Default handOver.
 	WriteProbe WriteProbe `json:"writeProbe,omitzero" yaml:"writeProbe,omitempty"`
 }
 
@@ -366,7 +366,7 @@ type Setup struct {
 	// Databases are the databases to create, after the roles.
 	Databases []Database `json:"databases,omitempty" yaml:"databases,omitempty"`
 	// Program is a program to run last, such as a script that creates tables. PGHOST, PGPORT,
-	// PGUSER and PGDATABASE are set for it. PostgreSQL only. It times out after 10 min by default.
+	// PGUSER and PGDATABASE are set for it. With openGauss, it runs as server.osUser. It times out after 10 min by default.
 	Program Program `json:"program,omitzero" yaml:"program,omitempty"`
 }
 

@@ -108,7 +108,6 @@ func (u *unused) mode() {
 	s := &u.c.Settings
 	if s.Arbitration != ha.ArbitrationGrant {
 		why := fmt.Sprintf("with settings.arbitration %v", s.Arbitration)
-		u.add(u.c.Server.WriteProbe != ProbeOff, why, "server.writeProbe")
 		u.add(u.c.Watchdog.Mode != ha.WatchdogOff, why, "watchdog.device")
 		u.add(true, why, "tags.neverSync", "tags.preferred")
 		u.add(s.Arbitration == ha.ArbitrationDCF, why, "hooks.promote")

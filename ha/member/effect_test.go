@@ -32,7 +32,7 @@ func TestKeysWithoutEffectGetAWarning(t *testing.T) {
 		{"settings: {askPrimary: true, durability: {k: 1, quorum: true}}", ""},
 		{"replication: {password: {env: P}, params: {sslmode: disable, sslrootcert: /a}}", "replication.params.sslrootcert"},
 		{gauss + "replication: {password: {env: P}, peers: [{name: m2, address: 10.0.0.2:5432}, {name: m3, address: 10.0.0.3:5432}]}\n" +
-			"server: {writeProbe: tell}\nhooks: {promote: {run: /bin/true}}\nwatchdog: {device: /dev/watchdog}", "hooks.promote server.writeProbe watchdog.device"},
+			"server: {writeProbe: tell}\nhooks: {promote: {run: /bin/true}}\nwatchdog: {device: /dev/watchdog}", "hooks.promote watchdog.device"},
 	} {
 		base := minimal
 		if strings.Contains(c.text, "replication:") {

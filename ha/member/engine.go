@@ -77,6 +77,7 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 		if !c.Setup.isZero() {
 			cfg.Setup = c.databaseSetup().gaussScripts
 		}
+		c.addGaussPrograms(&cfg)
 		if c.OpenGauss != nil {
 			c.OpenGauss(&cfg)
 		}
@@ -184,6 +185,8 @@ func (c *Config) opengauss() opengauss.Config {
 		InitOptions: c.Setup.InitOptions,
 		DCF:         c.Settings.Arbitration == ha.ArbitrationDCF,
 		SavedWAL:    ha.WALSaving(s.SavedWAL),
+		TLSParams:   c.Replication.Params,
+		PrewarmRate: s.PrewarmRate,
 	}
 	cfg.Release, _ = release.Parse(s.Release) // Validate reports an invalid one
 	if c.TLS.required() {

@@ -260,7 +260,7 @@ server:
 		t.Errorf("Parse = %+v, %v; want an openGauss member with 2 peers", c, err)
 	}
 	for wrong, want := range map[string]string{
-		"setup: {program: {run: [/bin/true]}}\n":             "setup.program: has no effect with openGauss",
+		"setup: {databases: [{name: 1st}]}\n":                "openGauss allows only letters",
 		"settings: {arbitration: dcf, durability: {k: 1}}\n": "not allowed with Arbitration dcf, where the group's majority confirms",
 		"tags: {parent: m2}\n":                               "tags.parent: \"m2\": needs Tags.Cascade",
 		"stopLimit: 5\n":                                     "stopLimit: \"5\": want a duration",

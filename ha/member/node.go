@@ -87,8 +87,8 @@ func (w *WriteProbe) UnmarshalText(text []byte) error {
 	return fmt.Errorf("%q: want %s", text, strings.Join(writeProbes[:], ", "))
 }
 
-// writeProbe returns the probe, unless it is disabled. There is none with DCF or shared storage,
-// where the database chooses the primary and the manager cannot hand over.
+// writeProbe returns the probe, unless it is disabled. With DCF or shared storage, where the
+// database chooses the primary, probeSwitchover hands over.
 func writeProbe(c *Config, e Engine) (ha.Probe, bool) {
 	var p ha.Probe
 	switch e := e.(type) {
@@ -96,12 +96,14 @@ func writeProbe(c *Config, e Engine) (ha.Probe, bool) {
 		p = e.WriteProbe(postgres.WriteProbeConfig{})
 	case *opengauss.Engine:
 		p = e.WriteProbe(opengauss.WriteProbeConfig{})
+	case *sharedEngine:
+		p = e.WriteProbe(opengauss.WriteProbeConfig{})
 	}
-	if p.Check == nil || c.Server.WriteProbe == ProbeOff || c.Settings.Arbitration != ha.ArbitrationGrant {
+	if p.Check == nil || c.Server.WriteProbe == ProbeOff {
 		return ha.Probe{}, false
 	}
 	p.Uses = ha.ProbeTriggers
-	if c.Server.WriteProbe == ProbeTells {
+	if c.Server.WriteProbe == ProbeTells || c.Settings.Arbitration != ha.ArbitrationGrant {
 		p.Uses = ha.ProbeVetoes
 	}
 	return p, true

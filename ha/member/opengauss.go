@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/format/hba"
+	"github.com/gausskit/gausskit/internal/message/unsupported"
 )
 
 var compatibilities = []string{"A", "B", "C", "D", "PG"} // read-only
@@ -31,6 +32,17 @@ func (k *checker) compatibility() {
 			k.add(true, key, "not used with PostgreSQL")
 		default:
 			k.add(!slices.Contains(compatibilities, strings.ToUpper(d.Compatibility)), key, "%q: want %s", d.Compatibility, strings.Join(compatibilities, ", "))
+		}
+	}
+}
+
+// unsupportedKeys refuses the keys that cannot be used with openGauss, or with its kind of cluster.
+func (k *checker) unsupportedKeys() {
+	modes := map[ha.Arbitration]unsupported.Mode{ha.ArbitrationDCF: unsupported.DCF, ha.ArbitrationStorage: unsupported.SharedStorage}
+	given := differences(&Config{}, k.c)
+	for _, f := range unsupported.Features(modes[k.c.Settings.Arbitration]) {
+		for _, key := range f.Keys {
+			k.add(slices.Contains(given, key), key, "%s", f.Refusal())
 		}
 	}
 }
@@ -62,18 +74,9 @@ func (c *Config) gaussWarnings() (list []*Problem) {
 
 // gaussAccessWarnings lists the client rules whose address does not admit the intended clients.
 func (c *Config) gaussAccessWarnings() (list []*Problem) {
-	var rules []hba.Rule
 	for _, line := range c.Server.Access {
-		if rule, ok := hba.Parse(line); ok {
-			rules = append(rules, rule)
-		}
-	}
-	for _, rule := range rules {
-		d, found := rule.AddressDoubt()
-		if !found {
-			d, found = rule.NumericDoubt(rules)
-		}
-		if found {
+		rule, ok := hba.Parse(line)
+		if d, found := rule.AddressDoubt(); ok && found {
 			list = append(list, c.origin.problem("server.access", "%q: %s, so %s; %s", rule, d.Problem, d.Effect, d.Fix))
 		}
 	}
@@ -117,9 +120,11 @@ func (k *checker) knownParameters() {
 	}
 	e, err := newEngine(&c, nil, engineOptions{})
 	if err == nil {
-		if gauss, ok := e.(*opengauss.Engine); ok {
+		if gauss, ok := e.(gaussReviewer); ok {
 			_, err = gauss.Review(context.Background(), c.ownParameters(), nil, nil)
 			k.take(err, engineKeys)
+		}
+		if gauss, ok := e.(*opengauss.Engine); ok {
 			k.nextStart(gauss)
 		}
 		_ = e.Close() // the engine has not opened anything yet

@@ -95,8 +95,10 @@ func TestSharedStorageFile(t *testing.T) {
 		{"/srv/dss", "/srv/dss, plainFiles: true, fence: {run: /sbin/off}", ""},
 		{"arbitration: shared storage", "", "storage.dssHome: requires"},
 		{"engine: opengauss", "", "storage.dssHome: requires"},
-		{"programs:", "access: [host all all ::1/128 sha256], programs:", "server.access: not used with shared storage"},
-		{"programs:", "parameters: {work_mem: 8MB}, programs:", "server.parameters: not used with shared storage"},
+		{"programs:", "access: [host all all ::1/128 sha256], programs:", ""},
+		{"programs:", "parameters: {work_mem: 8MB}, programs:", ""},
+		{"dataDir:", "setup: {roles: [{name: app}]}\ndataDir:", "setup.roles: needs setup.reconcile"},
+		{"dataDir:", "setup: {reconcile: true, roles: [{name: app}]}\ndataDir:", ""},
 	} {
 		c, err := Parse("page", []byte(strings.Replace(file, tt.old, tt.new, 1)))
 		if err == nil {
@@ -194,7 +196,7 @@ func TestOpenGaussAccessWarnings(t *testing.T) {
 	for rules, want := range map[string]string{
 		"host all app 0/0 sha256":                                      "",
 		"host all app 10.0.0.* sha256":                                 "write 10.0.0.0/24 instead",
-		"host all app samenet sha256":                                  "samenet does not replace one",
+		"host all app samenet sha256":                                  "",
 		"host all app samenet sha256; host all ops 10.0.0.0/24 sha256": "",
 	} {
 		c := Config{Engine: OpenGauss}

@@ -18,7 +18,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/params"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/data/restore"
@@ -88,6 +87,11 @@ type reviewingEngine struct {
 	member *Member
 }
 
+// gaussReviewer is an engine of openGauss, with or without shared storage.
+type gaussReviewer interface {
+	Review(ctx context.Context, parameters map[string]string, rules, changed []string) (restart []string, err error)
+}
+
 // configPrefix matches the part of an engine's validation error that names a Go field.
 var configPrefix = regexp.MustCompile(`^\w+: config: \w+: `) // read-only
 
@@ -95,12 +99,13 @@ func (e reviewingEngine) Review(ctx context.Context, s params.Set, changed []str
 	if e.member.node.Status().State == ha.StateShadow {
 		return params.Review{Problems: []string{"the member is in shadow mode, so another tool configures its server"}}
 	}
-	c, err := e.member.Config(), errSharedFiles
+	var err error
+	c := e.member.Config()
 	s.Parameters = c.withArchiving(s.Parameters)
 	switch engine := e.Engine.(type) {
 	case *postgres.Engine:
 		r.Restart, r.Overridden, err = engine.Review(ctx, s.Parameters, s.Access, changed)
-	case *opengauss.Engine:
+	case gaussReviewer:
 		r.Restart, err = engine.Review(ctx, s.Parameters, s.Access, changed)
 		r.Hidden = c.hiddenByFile(s.Access)
 	}
@@ -135,7 +140,7 @@ func (c *Config) hiddenByFile(rules []string) (found []string) {
 		}
 		for line := range strings.Lines(string(text)) {
 			first, ok := hba.Parse(line)
-			if !ok || first.IsInitdbDefault() || first.IsOnlyFor(account.Name, cmp.Or(c.Replication.User, "gausskit")) {
+			if !ok || first.IsInitdbDefault() || first.IsOnlyFor(account.Name, cmp.Or(c.Replication.User, "gausskit"), hba.OpeningUser) {
 				continue
 			}
 			if managed[first.String()] {

@@ -65,6 +65,7 @@ func (m *Member) newParts(cfg *Config, store dcs.Store) []part {
 		failoverTrial{config: m.Config, engine: m.engine, node: m.node, inCharge: m.inCharge},
 		newFenceWatch(m.fencer, m.node),
 		&survivor{config: m.Config, fencer: m.pairFencer, connect: connectPair, store: store, node: m.node, setFences: m.node.SetStoreFences, inCharge: m.inCharge, log: log},
+		m.newProbeSwitchover(cfg, store),
 		streamWatch{name: cfg.Name, node: m.node},
 		archiveGapWatch{config: m.Config, node: m.node},
 		backupRecordCopier{name: cfg.Name, host: cfg.host(), config: m.Config, node: m.node, clock: m.clocks.Verdict, log: log},

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestWriteProbe verifies that each member uses a write probe, unless its file or the kind of
-// cluster disables it. Read-only checks do not detect a full disk.
+// TestWriteProbe verifies that each member uses a write probe, unless its file
+// disables it. Read-only checks do not detect a full disk.
 func TestWriteProbe(t *testing.T) {
 	for _, test := range []struct {
 		word        string
@@ -23,7 +23,7 @@ func TestWriteProbe(t *testing.T) {
 		{"handover", ha.ArbitrationGrant, ha.ProbeTriggers},
 		{"tell", ha.ArbitrationGrant, ha.ProbeVetoes},
 		{"off", ha.ArbitrationGrant, 0},
-		{"handOver", ha.ArbitrationDCF, 0},
+		{"handOver", ha.ArbitrationDCF, ha.ProbeVetoes},
 	} {
 		var c member.Config
 		if err := c.Server.WriteProbe.UnmarshalText([]byte(test.word)); err != nil {

@@ -81,6 +81,13 @@ func (d dataProgram) run(ctx context.Context, up ha.Upstream) error {
 		return err
 	}
 	variables := append([]string{"HOME=" + as.HomeOr(d.host.runDir), "GAUSSKIT_UPSTREAM=" + up.Address}, engine.Variables(env)...)
+	if d.host.gauss { // its tools do not start without the installation's variables
+		local, err := d.host.backupServer(ctx)
+		if err != nil {
+			return err
+		}
+		variables = slices.Concat(local.env, variables, []string{"PGDATA=" + d.host.dataDir})
+	}
 	return d.program.run(ctx, DefaultCopyLimit, as.User, slices.Concat(d.variables, variables)...)
 }
 

@@ -5,7 +5,6 @@ package member
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -39,9 +38,8 @@ func (k *checker) storage() {
 	home := c.Storage.DSSHome
 	k.add(home == "", "storage.dssHome", missing)
 	k.add(home != "" && !filepath.IsAbs(home), "storage.dssHome", "%q: want an absolute path", home)
-	for _, key := range append(setupKeys(), "server.parameters", "server.access",
-		"server.listen", "server.savedWal", "replication.peers", "replication.otherCluster") {
-		k.add(slices.Contains(given, key), key, "%v", errSharedFiles)
+	for _, key := range []string{"setup.roles", "setup.databases"} {
+		k.add(slices.Contains(given, key) && !c.Setup.Reconcile, key, "needs setup.reconcile with shared storage, where the database exists before its managers start")
 	}
 }
 
@@ -51,8 +49,6 @@ func (c *Config) storageWarnings() []*Problem {
 	}
 	return []*Problem{c.origin.problem("storage.plainFiles", "without fence.hosts or storage.fence, no member takes over when a host fails")}
 }
-
-var errSharedFiles = errors.New("not used with shared storage, where the manager does not create, copy or configure the database")
 
 // sharedEngine adapts the engine for shared storage to [Engine].
 type sharedEngine struct {
@@ -85,20 +81,6 @@ func (c *Config) sharedConfig(db opengauss.Config) (opengauss.SharedConfig, erro
 		c.SharedStorage(&cfg)
 	}
 	return cfg, nil
-}
-
-func (*sharedEngine) SetParameters(_ context.Context, parameters map[string]string) ([]string, error) {
-	if len(parameters) > 0 {
-		return nil, fmt.Errorf("server.parameters: %w", errSharedFiles)
-	}
-	return nil, nil
-}
-
-func (*sharedEngine) SetAccess(_ context.Context, rules []string) error {
-	if len(rules) > 0 {
-		return fmt.Errorf("server.access: %w", errSharedFiles)
-	}
-	return nil
 }
 
 // serveAgent starts a replacement for the agent of CM, the openGauss cluster manager. Both

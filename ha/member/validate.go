@@ -205,15 +205,7 @@ func (k *checker) engine() {
 		cfg := c.postgres()
 		k.take(cfg.Validate(), engineKeys)
 	case OpenGauss:
-		k.add(c.Server.UpgradePrograms != "" && c.Settings.Arbitration == ha.ArbitrationStorage, "server.upgradePrograms", "not supported with shared storage")
-		for key, is := range map[string]bool{
-			"replication.networks": len(c.Replication.Networks) > 0, "replication.params": len(c.Replication.Params) > 0,
-			"server.superuser": c.Server.Superuser != "", "server.copyInPlace": c.Server.CopyInPlace, "server.copy": len(c.Server.Copy.Run) > 0,
-			"setup.program": len(c.Setup.Program.Run) > 0, "replication.clientCert": c.Replication.ClientCert != "",
-			"server.prewarmRate": c.Server.PrewarmRate != 0, "server.afterCopy": len(c.Server.AfterCopy.Run) > 0,
-		} {
-			k.add(is, key, "has no effect with openGauss")
-		}
+		k.unsupportedKeys()
 		for i, d := range c.Setup.Databases {
 			k.add(!gaussName(d.Name, "_$"), fmt.Sprintf("setup.databases[%d].name", i),
 				"%q: openGauss allows only letters, digits, _ and $, and a name cannot start with a digit or $", d.Name)
@@ -388,6 +380,7 @@ var (
 		"UpgradeBinDir": "server.upgradePrograms",
 		"PrewarmRate":   "server.prewarmRate",
 		"Replication":   "replication",
+		"TLSParams":     "replication.params",
 		"User":          "replication.user",
 		"Password":      "replication.password",
 		"Peers":         "replication.peers",

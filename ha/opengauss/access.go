@@ -6,6 +6,7 @@ package opengauss
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"syscall"
@@ -21,11 +22,18 @@ func (mc *managedConfig) accessRules() []string { return *mc.access.Load() }
 // admit writes the pg_hba.conf rules for the members of both clusters and for the clients. Unless
 // strict is set, it leaves the other lines of the file for the server to judge.
 func (mc *managedConfig) admit(ctx context.Context, strict bool) error {
+	clients, err := gsconf.WithOpenings(mc.accessRules(), net.InterfaceAddrs)
+	if err != nil {
+		return err
+	}
+	a := gsconf.Admission{User: mc.user(), Clients: clients, Strict: strict, Dismissed: mc.closeCrossChannels}
+	if mc.shared != nil {
+		return mc.conf.Admit(ctx, a)
+	}
 	admitted, err := mc.admittedServers()
 	if err != nil {
 		return err
 	}
-	a := gsconf.Admission{User: mc.user(), Clients: mc.accessRules(), Strict: strict, Dismissed: mc.closeCrossChannels}
 	for _, p := range slices.Concat(mc.cfg.Peers, admitted, []Peer{mc.cfg.self()}) {
 		host, err := netip.ParseAddr(p.Host)
 		if err != nil {
@@ -47,7 +55,7 @@ func (e *Engine) SetAccess(ctx context.Context, rules []string) error {
 	}
 	return e.do(ctx, "set access", func(ctx context.Context) error {
 		next := slices.Clone(rules)
-		state, err := e.dir.State()
+		state, err := e.dataState()
 		if err != nil {
 			return err
 		}

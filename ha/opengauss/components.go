@@ -33,6 +33,9 @@ type instance struct {
 	log *zap.Logger
 	ops *postmaster.Operations // serializes the operations
 
+	shared        *sharedMode // nil unless the instance is on shared storage
+	defaultListen bool        // Config.Listen was empty
+
 	dir      *gsdata.Dir
 	control  *controlFile
 	conf     *gsconf.Files
@@ -145,6 +148,8 @@ type monitorState struct {
 	archiving archivingWatch
 	sharing   tablespace.Watch
 	replies   replies
+	recovery  recoveryMeter
+	warmer    warmer
 	other     otherManager
 	known     atomic.Int64 // PID of the server whose database is recorded as matching an upstream's; see knowSystem
 }
@@ -191,7 +196,8 @@ type starter struct {
 // initializer creates or restores the first database.
 type initializer struct {
 	*instance
-	managed *managedConfig
+	managed  *managedConfig
+	launcher *launcher
 }
 
 // relationList knows which files in the tablespaces belong to this member.
@@ -250,7 +256,7 @@ func connectComponents(e *Engine) {
 	e.follower = &follower{instance: in, peers: e.peers, managed: e.managed, roles: e.roles, launcher: e.launcher}
 	e.promoter = &promoter{instance: in, managed: e.managed, follower: e.follower}
 	e.starter = &starter{instance: in, peers: e.peers, managed: e.managed, launcher: e.launcher, follower: e.follower, promoter: e.promoter}
-	e.initializer = &initializer{instance: in, managed: e.managed}
+	e.initializer = &initializer{instance: in, managed: e.managed, launcher: e.launcher}
 	e.relations = &relationList{instance: in, peers: e.peers, managed: e.managed}
 	e.copier = &copier{
 		instance: in, peers: e.peers, managed: e.managed, roles: e.roles,

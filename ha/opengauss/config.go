@@ -41,7 +41,7 @@ type Config struct {
 	// Port is the port for clients; required, 1 to 65530. The server also uses Port+1 for
 	// replication.
 	Port int
-	// Listen is the value of listen_addresses. Default Host.
+	// Listen is the value of listen_addresses. Default Host, and also 127.0.0.1 if the ports are free there.
 	Listen string
 
 	// Peers are the other members, at most 8. The server needs a channel to a member before it can
@@ -97,6 +97,13 @@ type Config struct {
 	// is set, the engine and the server connect to them only with TLS. A running server needs a restart for that.
 	// Copies by gs_ctl build are never encrypted.
 	RootCert string
+	// TLSParams are the libpq parameters sslmode, sslrootcert, sslcert and sslkey for the connections to the other
+	// members. They override those that RootCert implies, and need a restart in the same way.
+	TLSParams map[string]string
+
+	// PrewarmRate, if not zero, makes a standby load the blocks that are in its upstream's shared buffers into the page
+	// cache, at most this many bytes per second and at least 1 MiB. It needs Password.
+	PrewarmRate ha.Bytes
 
 	// DCF states that the database elects its primary itself. Every member starts as a standby, and
 	// the engine only requests elections.
@@ -117,6 +124,21 @@ type Config struct {
 	// Members that start at the same time may each call Setup, but only one of their databases
 	// is kept as the cluster's database.
 	Setup func(ctx context.Context) ([]Script, error)
+
+	// AfterSetup, if set, runs after Setup while the new server accepts only the initial user, over the Unix socket
+	// in RunDir. If it fails, Init fails and leaves no data.
+	AfterSetup func(ctx context.Context) error
+
+	// FirstCopy, if set, replaces gs_ctl build for the first copy of a member without data, for example to restore a
+	// backup. It must fill DataDir, which exists and is empty, and the tablespaces with files of the server's user, or
+	// put the tar files of gs_basebackup there. It must stop writing as soon as ctx is done. The engine falls back to a build
+	// if FirstCopy fails, or if its result cannot follow the upstream. It needs Password, and cannot be used with DCF.
+	FirstCopy func(ctx context.Context, up ha.Upstream) error
+	// ArchiveCommand, if set, returns the restore_command, and its variables, that fetches the WAL which the result of
+	// FirstCopy lacks. It is not called if FirstCopy has written a recovery.conf with such a command.
+	ArchiveCommand func(ctx context.Context) (command string, env []string, err error)
+	// AfterCopy, if set, is called after each copy or rewind, before the server starts. If it fails, the data is copied again.
+	AfterCopy func(ctx context.Context, up ha.Upstream) error
 
 	// Restore, if its Run field is set, makes Init restore a backup instead of creating an empty
 	// database. Setup and InitOptions are then ignored. After a failed restore, every later call of
@@ -202,6 +224,7 @@ func (c Config) withDefaults() Config {
 	c.OtherCluster = slices.Sorted(slices.Values(c.OtherCluster))
 	slices.SortFunc(c.Peers, func(a, b Peer) int { return strings.Compare(string(a.Member), string(b.Member)) })
 	c.Parameters, c.Env = maps.Clone(c.Parameters), maps.Clone(c.Env)
+	c.TLSParams = maps.Clone(c.TLSParams)
 	if c.ReadRecord == nil {
 		c.ReadRecord = ReadRecord
 	}
@@ -228,6 +251,9 @@ func (c Config) Validate() error {
 	engine.ValidateVariables(c.Env, v.add)
 	savedwal.Validate(c.SavedWAL, c.DataDir, v.add)
 	restore.Validate(c.Restore, v.add)
+	if c.DCF && c.FirstCopy != nil {
+		v.add("FirstCopy", "not implemented for DCF")
+	}
 	v.path("RunDir", c.RunDir)
 	if c.DataDir == "/" {
 		v.add("DataDir", "\"/\" cannot be a data directory")
@@ -249,6 +275,10 @@ func (c Config) Validate() error {
 	if strings.ContainsAny(c.Listen, "'\\\n") {
 		v.add("Listen", "%q: want addresses, separated by commas", c.Listen)
 	}
+	if c.PrewarmRate != 0 && c.PrewarmRate < ha.MiB {
+		v.add("PrewarmRate", "%v: want 0 or at least 1 MiB", c.PrewarmRate)
+	}
+	c.validateTLSParams(v)
 	c.validatePeers(v)
 	if c.User != "" && !userName.MatchString(c.User) {
 		v.add("User", "%q: want 1 to 63 characters from a-z, 0-9 and _, starting with a letter", c.User)

@@ -84,8 +84,9 @@ func New(cfg Config) (*Engine, error) {
 		return nil, fmt.Errorf("opengauss: cannot manage a server: %w", err)
 	}
 	list := []error{cfg.Validate()}
+	defaultListen := cfg.Listen == ""
 	cfg = cfg.withDefaults()
-	e := &Engine{instance: instance{cfg: cfg, ops: postmaster.NewOperations()}}
+	e := &Engine{instance: instance{cfg: cfg, defaultListen: defaultListen, ops: postmaster.NewOperations()}}
 	e.log = cfg.Logger.With(zap.String("member", string(cfg.Member)))
 	e.dir = &gsdata.Dir{DataDir: cfg.DataDir, RunDir: cfg.RunDir, Log: e.log}
 	e.conf = &gsconf.Files{Dir: e.dir}

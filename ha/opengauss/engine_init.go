@@ -139,8 +139,10 @@ func (iz *initializer) fill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = iz.managed.configure(ctx, duty{sync: guardNames})
-	return err
+	if _, err = iz.managed.configure(ctx, duty{sync: guardNames}); err != nil || iz.cfg.AfterSetup == nil {
+		return err
+	}
+	return iz.runAfterSetup(ctx)
 }
 
 // createUser creates Config.User in a database that has never been started. Like gs_initdb, it uses

@@ -81,18 +81,35 @@ func (mo *monitor) inspect(ctx context.Context, primary bool, end ha.LSN) (found
 	for _, row := range slices.Concat(rows...) {
 		found.Version = row.Field("opengauss_version")
 	}
-	rows, err = mo.watch.probeQuery(ctx, "SELECT * FROM pg_get_replication_slots()")
+	slots, err := mo.watch.measureSlots(ctx, end, &found)
+	if err == nil && mo.cfg.DCF { // KeepSlots is not called
+		mo.slots.noteLogicalSlots(ctx, slots)
+	}
+	return found, err
+}
+
+// measureSlots adds the WAL that each slot retains on a server whose WAL ends at the given position.
+func (c *Client) measureSlots(ctx context.Context, end ha.LSN, found *engine.Inspection) (slots []Slot, err error) {
+	rows, err := c.probeQuery(ctx, "SELECT * FROM pg_get_replication_slots()")
 	if err != nil {
-		return found, err
+		return nil, err
 	}
 	for _, row := range slices.Concat(rows...) {
 		s, err := ReadSlot(row)
 		if err != nil {
-			return found, err
+			return nil, err
 		}
+		slots = append(slots, s)
 		if s.Restart != 0 {
 			found.Slots = append(found.Slots, engine.SlotUse{Name: s.Name, Active: s.Active, Held: s.Restart.Behind(end)})
 		}
 	}
-	return found, nil
+	return slots, nil
+}
+
+// measureSharedSlots is like measureSlots for a primary on shared storage, whose position is not observed.
+func (c *Client) measureSharedSlots(ctx context.Context, found *engine.Inspection) {
+	if end, err := c.WritePosition(ctx); err == nil {
+		_, _ = c.measureSlots(ctx, end, found) // Observe reports a server that does not answer
+	}
 }

@@ -68,20 +68,11 @@ func connString(host string, port int, user, database string) string {
 	return fmt.Sprintf("%s port=%d %s %s sslmode=prefer", pgformat.Pair("host", host), port, pgformat.Pair("user", user), pgformat.Pair("dbname", database))
 }
 
-// tlsVariables returns the environment with which the WAL receiver and the tools verify a server. They compare
-// a host only with the common name of a certificate, and some connect to localhost, so the name is not checked.
-func (c *Config) tlsVariables() []string {
-	if c.RootCert == "" {
-		return nil
-	}
-	return []string{"PGSSLMODE=verify-ca", "PGSSLROOTCERT=" + c.RootCert}
-}
-
 // loginConfig returns the configuration for a login with Config.Password.
 func (in *instance) loginConfig(host string, port int, user string) (*pgconn.Config, error) {
 	text := connString(host, port, user, "postgres")
-	if in.cfg.RootCert != "" && host != in.cfg.RunDir {
-		text += " " + pgformat.Conninfo{"sslmode": "verify-full", "sslrootcert": in.cfg.RootCert}.String()
+	if params := in.cfg.tlsParams(); len(params) > 0 && host != in.cfg.RunDir {
+		text += " " + params.String()
 	}
 	cfg, err := engine.ParseConfig(text, false)
 	if err != nil {

@@ -36,6 +36,7 @@ func (mo *monitor) observeNow(ctx context.Context) (o ha.Observation, err error)
 
 func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 	defer mo.restore.Report(&o, mo.managed.parameters())
+	defer mo.warmer.observe(mo.peers, &o)
 	state, derr := mo.dir.State()
 	o.Data = state
 	o.Admits = mo.managed.admits()
@@ -74,6 +75,7 @@ func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 			seen.Unserved = state == ha.DataPresent && !seen.Writable && mo.control.unserved(ctx)
 			mo.managed.checkAssumptions(srv.PID, written, &seen)
 			mo.addInspection(srv.PID, &seen)
+			mo.addRecoveryTime(ctx, srv.PID, &seen)
 			mo.observeOtherManager(ctx, &seen)
 			mo.custodian.noteConfirmed(&seen)
 			mo.seen.keep(srv.PID, seen)

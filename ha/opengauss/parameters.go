@@ -54,7 +54,7 @@ func (e *Engine) SetParameters(ctx context.Context, parameters map[string]string
 }
 
 func (mc *managedConfig) setParameters(ctx context.Context, next map[string]string) ([]string, error) {
-	state, err := mc.dir.State()
+	state, err := mc.dataState()
 	if err != nil {
 		return nil, err
 	}

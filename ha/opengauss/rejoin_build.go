@@ -48,7 +48,16 @@ func (co *copier) copy(ctx context.Context, spec ha.RejoinSpec, why error) error
 	}
 	volumes := append([]string{co.cfg.DataDir}, spaces.Dirs...)
 	attempt := copycheck.Describe(ctx, spec, volumes...)
-	if err := co.pacer.Admit(attempt, time.Now()); err != nil {
+	state, err := co.dir.State()
+	if err != nil {
+		return err
+	}
+	build := co.buildFull
+	hasProgram := state == ha.DataNone && co.cfg.FirstCopy != nil // it does not read the upstream's files
+	if hasProgram {
+		build = co.fillOrBuild
+	}
+	if err := co.pacer.Admit(attempt, time.Now()); err != nil && (!hasProgram || attempt.Obstacle == "") {
 		return err
 	}
 	permit, err := co.haltAndSave(ctx, spec, custody.Copy)
@@ -57,7 +66,7 @@ func (co *copier) copy(ctx context.Context, spec ha.RejoinSpec, why error) error
 	}
 	co.log.Info("copying the data from the upstream", zap.String("upstream", string(spec.Upstream.Member)), zap.NamedError("why", why))
 	began := time.Now()
-	if err = co.build(ctx, permit, spec.Upstream, BuildFull, spaces); err != nil {
+	if err = build(ctx, permit, spec.Upstream, spaces); err != nil {
 		err = tablespace.AddSpaceAdvice(err, spaces.Dirs)
 	}
 	attempt.Free = copycheck.FreeSpace(volumes...)
@@ -89,6 +98,10 @@ func (co *copier) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode)
 		return BuildCrossClusterFull, nil
 	}
 	return mode, nil
+}
+
+func (co *copier) buildFull(ctx context.Context, permit custody.Permit, up ha.Upstream, spaces gsdata.Spaces) error {
+	return co.build(ctx, permit, up, BuildFull, spaces)
 }
 
 // build rebuilds the data of a stopped server and starts it.
@@ -157,6 +170,9 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 			return err
 		}
 	}
+	if !full {
+		defer co.peers.hurryRewind(ctx, up)()
+	}
 	if err := co.runBuild(ctx, o); err != nil {
 		return err
 	}
@@ -166,23 +182,35 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 	op := datacheck.Rewind
 	if full {
 		op = datacheck.Copy
-		if err := co.dir.Unmark(gsdata.MissingMarker); err != nil {
-			return uncertain(err)
-		}
 	}
-	if err := datacheck.Mark(co.cfg.RunDir, co.dir.Owner, op); err != nil {
-		return uncertain(err)
-	}
-	if err := co.gate.Clear(custody.Replaced); err != nil {
-		return uncertain(err)
-	}
-	if err := co.control.rememberSystem(ctx); err != nil {
-		return uncertain(err)
-	}
-	if err := co.dir.Mark(gsdata.BuiltMarker, mode.String()); err != nil {
+	if err := co.finishData(ctx, up, op, mode.String()); err != nil {
 		return uncertain(err)
 	}
 	return uncertain(co.dir.MarkComplete())
+}
+
+// finishData calls Config.AfterCopy, and updates the records about data that has been copied or rewound.
+func (co *copier) finishData(ctx context.Context, up ha.Upstream, op datacheck.Operation, method string) error {
+	if co.cfg.AfterCopy != nil {
+		if err := co.cfg.AfterCopy(ctx, up); err != nil {
+			return fmt.Errorf("cannot adapt the copied data directory: %w", err)
+		}
+	}
+	if op == datacheck.Copy {
+		if err := co.dir.Unmark(gsdata.MissingMarker); err != nil {
+			return err
+		}
+	}
+	if err := datacheck.Mark(co.cfg.RunDir, co.dir.Owner, op); err != nil {
+		return err
+	}
+	if err := co.gate.Clear(custody.Replaced); err != nil {
+		return err
+	}
+	if err := co.control.rememberSystem(ctx); err != nil {
+		return err
+	}
+	return co.dir.Mark(gsdata.BuiltMarker, method)
 }
 
 // buildLog is a file in the run directory that holds the output of the last build. If GAUSSLOG is
@@ -234,6 +262,9 @@ func (co *copier) prepareBuild(ctx context.Context, up ha.Upstream) error {
 		return err
 	}
 	if err := co.dir.PrepareBuild(co.cfg.DCF); err != nil {
+		return err
+	}
+	if err := co.managed.nameSchemas(ctx, false); err != nil { // a failed start leaves its line
 		return err
 	}
 	_, err := co.managed.configure(ctx, duty{upstream: up, sync: guardNames, only: true})

@@ -108,6 +108,9 @@ func (iz *initializer) discardInterruptedInit(ctx context.Context) error {
 	if err := iz.restore.AwaitOrphans(ctx); err != nil {
 		return err
 	}
+	if err := iz.launcher.stop(ctx, ha.StopKill); err != nil { // the server of runAfterSetup outlives a manager
+		return err
+	}
 	return iz.dir.Empty()
 }
 
@@ -115,6 +118,9 @@ func (iz *initializer) discardInterruptedInit(ctx context.Context) error {
 // not use. An upgraded database decides upgrade_mode itself, because a reload of 0 would commit an upgrade.
 func (mc *managedConfig) isolatedValues(parameters map[string]string) (map[string]string, error) {
 	id, err := restore.ReadID(mc.cfg.DataDir)
+	if mc.shared != nil {
+		return mc.shared.values(id.Isolate(parameters)), err
+	}
 	values := ownValues(id.Isolate(parameters))
 	if pin, _ := gausscatalog.ReadPin(mc.cfg.DataDir); pin != (gausscatalog.Pin{}) { // an error blocks only a start
 		values[gausscatalog.ModeParameter] = pin.Mode()

@@ -34,7 +34,7 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 	if err := e.managed.lintParameters(parameters); err != nil || len(changed) == 0 {
 		return nil, err
 	}
-	if state, _ := e.dir.State(); state == ha.DataPresent { // otherwise the file is yet to be written
+	if state, _ := e.dataState(); state == ha.DataPresent { // otherwise the file is yet to be written
 		if _, err := e.managed.planParameters(ctx, parameters); err != nil {
 			v.add("Parameters", "%w", err)
 		}

@@ -195,6 +195,7 @@ func (mc *managedConfig) configure(ctx context.Context, d duty) (changed map[str
 		}
 		gsconf.BeginOverrides(f, mc.parameters(), written)
 		want := maps.Clone(want)
+		want[listenParameter] = mc.listenAddresses(ctx, f, d.starts)
 		placeChannels(f, want, d)
 		if own, _ := channelsInMap(want, ownChannel); own.hasHeartbeat() {
 			want[silenceName] = silence(ha.Upstream{Patience: max(d.upstream.Patience, defaultSilence)})

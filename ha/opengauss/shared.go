@@ -30,8 +30,8 @@ import (
 // directories, the DSS files and the instance itself (gs_initdb) must already exist; package
 // respool plans their creation.
 type SharedConfig struct {
-	// Config describes the database instance. Peers, DCF, Parameters and InitOptions are not used,
-	// because postgresql.conf is left unchanged. The server's Unix socket is created in RunDir
+	// Config describes the database instance. Peers, DCF and InitOptions are not used. The engine changes
+	// postgresql.conf and pg_hba.conf only for Parameters, Listen and Access. The server's Unix socket is created in RunDir
 	// unless that file sets another directory.
 	Config Config
 	// DSS runs dsscmd for the member's dssserver; Path and Home are required. dssserver must be in
@@ -89,8 +89,8 @@ func NewShared(cfg SharedConfig) (*SharedEngine, error) {
 	if cfg.Instance < 0 || cfg.Instance >= ha.MaxInstances {
 		list = append(list, fmt.Errorf("opengauss: Instance %d: want 0 to %d", cfg.Instance, ha.MaxInstances-1))
 	}
-	if cfg.Config.DCF || len(cfg.Config.Peers) > 0 || len(cfg.Config.Parameters) > 0 {
-		list = append(list, errors.New("opengauss: DCF, Peers and Parameters cannot be used with shared storage"))
+	if cfg.Config.DCF || len(cfg.Config.Peers) > 0 {
+		list = append(list, errors.New("opengauss: DCF and Peers cannot be used with shared storage"))
 	}
 	var home os.FileInfo
 	if list[0] == nil {
@@ -108,6 +108,7 @@ func NewShared(cfg SharedConfig) (*SharedEngine, error) {
 		}
 		return nil, err
 	}
+	db.shared = &sharedMode{listen: cfg.Config.Listen}
 	e := &SharedEngine{cfg: cfg, db: db, home: home}
 	if cfg.SystemID == nil {
 		e.cfg.SystemID = e.readSystemID
@@ -143,7 +144,7 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	defer cancel()
 	var o ha.Observation
 	var err error
-	if o.Data, err = e.dataState(); err != nil {
+	if o.Data, err = e.db.dataState(); err != nil {
 		return o, e.db.failed("observe", err)
 	}
 	o.Storage = &ha.Attachment{Instance: e.cfg.Instance}
@@ -180,6 +181,7 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 			o.Streaming = s.Role == ha.RoleStandby && s.State == StateNormal // it reads the primary's pages, so it is never behind
 			e.db.seen.keep(srv.PID, o)
 			e.addInspection(srv.PID, &o)
+			e.observeRestart(ctx, srv.PID, &o)
 		} else if answered, _ := e.db.seen.phase(srv.PID); !answered {
 			err = fmt.Errorf("%w%s", err, e.db.startFailure())
 		}
@@ -195,13 +197,17 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	return o, nil
 }
 
-// addInspection adds the use of connections. It skips a server in a reform, whose queries block.
+// addInspection adds the use of connections, and the WAL that slots retain. It skips a server in a reform, whose queries block.
 func (e *SharedEngine) addInspection(pid int, o *ha.Observation) {
 	if !o.Writable && !o.Streaming {
 		return
 	}
+	primary := o.Writable
 	e.db.monitor.inspector.Apply(pid, o, e.db.inBackground, func(ctx context.Context) (found engine.Inspection, err error) {
 		e.db.watch.countSessions(ctx, &found)
+		if primary {
+			e.db.watch.measureSharedSlots(ctx, &found)
+		}
 		return found, nil
 	})
 }
@@ -278,26 +284,6 @@ func (e *SharedEngine) ask(ctx context.Context) (state HAState, spoke bool, err 
 	end()
 	var answer *pgconn.PgError
 	return state, <-sign || err == nil || errors.As(err, &answer), err
-}
-
-// dataState checks for an instance created by gs_initdb. The clients' data is on the shared
-// storage.
-func (e *SharedEngine) dataState() (ha.DataState, error) {
-	entries, err := os.ReadDir(e.db.cfg.DataDir)
-	switch {
-	case errors.Is(err, fs.ErrNotExist), err == nil && len(entries) == 0:
-		return ha.DataNone, nil
-	case err != nil:
-		return ha.DataUnknown, err
-	}
-	ok, err := engine.Exists(e.db.dir.Path("PG_VERSION"))
-	switch {
-	case err != nil:
-		return ha.DataUnknown, err
-	case !ok:
-		return ha.DataForeign, nil
-	}
-	return ha.DataPresent, nil
 }
 
 // Promote swaps the servers' roles, like gs_ctl switchover.

@@ -27,7 +27,13 @@ import (
 // still be waiting for its first DMS reform (cluster reconfiguration). It does nothing if both
 // servers are already running.
 func (e *SharedEngine) Start(ctx context.Context, _ ha.StartSpec) error {
-	return e.db.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, false) })
+	start := func() error {
+		return e.db.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, false) })
+	}
+	if e.db.cfg.StartHook != nil {
+		return e.db.cfg.StartHook(ctx, start)
+	}
+	return start()
 }
 
 func (e *SharedEngine) start(ctx context.Context, following bool) error {
@@ -49,6 +55,9 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 		return err
 	}
 	if err := e.prepare(); err != nil {
+		return err
+	}
+	if err := e.writeSettings(ctx); err != nil {
 		return err
 	}
 	mode, err := e.setRunMode(following)

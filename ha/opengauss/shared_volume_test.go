@@ -60,7 +60,7 @@ func TestSharedConfig(t *testing.T) {
 	_, err := opengauss.NewShared(opengauss.SharedConfig{
 		Config: opengauss.Config{DCF: true}, DSS: dss.Cmd{Path: "dsscmd"}, Instance: 64,
 	})
-	for _, want := range []string{"Instance 64: want 0 to 63", "DCF, Peers and Parameters", "DataDir"} {
+	for _, want := range []string{"Instance 64: want 0 to 63", "DCF and Peers", "DataDir"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: want %q in it", err, want)
 		}

@@ -193,6 +193,9 @@ func (la *launcher) launch(ctx context.Context, d duty, mode ha.StartMode) error
 	if err := la.managed.prepare(ctx, d, mode); err != nil {
 		return err
 	}
+	if err := la.managed.nameSchemas(ctx, true); err != nil {
+		return err
+	}
 	if err := la.portsFree(ctx); err != nil {
 		return err
 	}
@@ -231,7 +234,7 @@ func (la *launcher) launch(ctx context.Context, d duty, mode ha.StartMode) error
 		la.crashes.Started(begin)
 	}
 	la.relock(ctx, d.upstream, mode)
-	return errors.Join(la.dir.Unmark(gsdata.BuiltMarker), la.dir.Unmark(promotionMarker))
+	return errors.Join(la.dir.Unmark(gsdata.BuiltMarker), la.dir.Unmark(promotionMarker), la.managed.nameSchemas(ctx, false))
 }
 
 // relock sets a standby's connection lock again. At startup, the server's WAL receiver connects to

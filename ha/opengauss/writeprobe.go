@@ -66,6 +66,26 @@ func (e *Engine) WriteProbe(cfg WriteProbeConfig) ha.Probe {
 	return ha.Probe{Name: cmp.Or(cfg.Name, "write"), Limit: 5 * time.Second, Check: w.Check, Writes: true}
 }
 
+// WriteProbe is like [Engine.WriteProbe], but checks only the primary, and does not count a timeout as a failure.
+// A reform blocks all sessions, and must not keep a standby from taking over.
+func (e *SharedEngine) WriteProbe(cfg WriteProbeConfig) ha.Probe {
+	p := e.db.WriteProbe(cfg)
+	check, timeout := p.Check, p.Limit-time.Second
+	p.Check = func(ctx context.Context) (ha.ProbeVerdict, string) {
+		var last ha.Observation
+		if srv, err := gsproc.Find(e.db.cfg.DataDir); err != nil || !e.db.seen.recall(srv.PID, &last) || !last.Writable {
+			return ha.ProbeUnknown, "the server is not the primary"
+		}
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		if verdict, detail := check(ctx); ctx.Err() == nil {
+			return verdict, detail
+		}
+		return ha.ProbeUnknown, "the server may be in a reform"
+	}
+	return p
+}
+
 // tryWrite writes over a write probe's session, and describes what it wrote.
 func (e *Engine) tryWrite(ctx context.Context, conn *pgconn.PgConn) (detail string, err error) {
 	s, err := stateOver(ctx, conn)

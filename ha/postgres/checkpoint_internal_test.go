@@ -53,26 +53,3 @@ func TestStopPreparation(t *testing.T) {
 		})
 	}
 }
-
-func TestPacer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		streaming := true
-		p := pacer{rate: 1 << 20, goOn: func() bool { return streaming }}
-		for range 2 {
-			wait.For(t.Context(), time.Hour) // gives no credit
-			began := time.Now()
-			for range 1280 {
-				if err := p.take(t.Context(), 8192); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if took := time.Since(began); took < 9900*time.Millisecond || took > 10*time.Second {
-				t.Errorf("10 MiB at 1 MiB/s took %v, want 10s", took)
-			}
-		}
-		streaming = false
-		if err := p.take(t.Context(), 1); !errors.Is(err, errNotStreaming) {
-			t.Errorf("take() = %v without streaming, want %v", err, errNotStreaming)
-		}
-	})
-}

@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/ha/postgres/internal/prewarm"
+	"github.com/gausskit/gausskit/internal/engine/prewarm"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -65,14 +65,14 @@ func (hk *housekeeper) prewarm(ctx context.Context, loaded *string) error {
 	if err != nil {
 		return fmt.Errorf("upstream %s: %w", d.Upstream.Member, err)
 	}
-	p := &pacer{rate: float64(hk.cfg.PrewarmRate), goOn: hk.local.streaming.Load}
+	p := &prewarm.Pacer{Rate: float64(hk.cfg.PrewarmRate), GoOn: hk.local.streaming.Load}
 	list, version, err := fetchBlockList(fetch, conn, *loaded, p)
 	closeSession(conn)
 	if err != nil {
 		return fmt.Errorf("upstream %s: %w", d.Upstream.Member, err)
 	}
-	err = list.Load(hk.cfg.DataDir, func(n int64) error { return p.take(ctx, n) })
-	if !errors.Is(err, errNotStreaming) {
+	err = list.Load(hk.cfg.DataDir, func(n int64) error { return p.Take(ctx, n) })
+	if !errors.Is(err, prewarm.ErrNotStreaming) {
 		*loaded = version
 	}
 	return err
@@ -80,7 +80,7 @@ func (hk *housekeeper) prewarm(ctx context.Context, loaded *string) error {
 
 // fetchBlockList reads the upstream's list. The result is empty if the list has the known version, or was
 // replaced during the transfer.
-func fetchBlockList(ctx context.Context, conn *pgx.Conn, known string, p *pacer) (list prewarm.List, version string, err error) {
+func fetchBlockList(ctx context.Context, conn *pgx.Conn, known string, p *prewarm.Pacer) (list prewarm.List, version string, err error) {
 	const chunk = 1 << 20
 	var layout prewarm.Layout
 	stat := func(version *string) error {
@@ -104,7 +104,7 @@ func fetchBlockList(ctx context.Context, conn *pgx.Conn, known string, p *pacer)
 		if len(data) == 0 {
 			return 0, io.EOF
 		}
-		return copy(b, data), p.take(ctx, int64(len(data)))
+		return copy(b, data), p.Take(ctx, int64(len(data)))
 	}), chunk), layout)
 	var after string
 	if serr := stat(&after); serr != nil || after != version {
@@ -116,29 +116,3 @@ func fetchBlockList(ctx context.Context, conn *pgx.Conn, known string, p *pacer)
 type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
-
-var errNotStreaming = errors.New("the server has stopped streaming")
-
-// pacer limits a rate of bytes. Time in which nothing was taken gives no credit for later.
-type pacer struct {
-	rate float64 // per second
-	goOn func() bool
-	due  time.Time // when the bytes taken so far are paid for
-}
-
-// take waits until n more bytes are allowed. It waits rarely and long, to save wake-ups.
-func (p *pacer) take(ctx context.Context, n int64) error {
-	const burst = 100 * time.Millisecond
-	now := time.Now()
-	if p.due.Before(now) {
-		p.due = now
-	}
-	p.due = p.due.Add(time.Duration(float64(n) / p.rate * float64(time.Second)))
-	if ahead := p.due.Sub(now); ahead > burst {
-		wait.For(ctx, ahead)
-	}
-	if ctx.Err() == nil && !p.goOn() {
-		return errNotStreaming
-	}
-	return ctx.Err()
-}

@@ -87,7 +87,7 @@ func TestRealDCFMemberFile(t *testing.T) {
 		t.Errorf("the leader is %s, want %s", leader, next)
 	}
 
-	s.Expect(leader, 0, "", "edit-config", "-y", "-p", "max_files_per_process=900")
+	s.Expect(leader, 0, "", "edit-config", "-y", "-p", "wal_level=logical", "-p", "enable_slot_log=on")
 	s.awaitPending(1) // one follower receives such a change first
 	authority, err := certificate.NewHostAuthority("next", time.Now())
 	s.Must(err)
@@ -97,6 +97,11 @@ func TestRealDCFMemberFile(t *testing.T) {
 	w.Verify("a rolling restart")
 	leader = s.wholeGroup()
 	s.awaitPending(0)
+
+	s.checkLogicalSlot(leader)
+	s.failTestWrites(leader)
+	w.Verify("failed test writes")
+	leader = s.wholeGroup()
 
 	s.PowerOff(leader)
 	w.Verify("without the leader's host")

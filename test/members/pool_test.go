@@ -41,6 +41,7 @@ func allPoolEvents() []poolEvent {
 			p.Expect(standby, 0, "", "switchover", standby.Name, "-y")
 			p.wantPrimary(standby)
 		}},
+		{"change-settings", (*pool).changeSettings},
 		{"replace-manager", func(p *pool, _ *fixture.Writer, primary, _ *host) {
 			pid := p.ServerPID(primary)
 			p.Restart(primary)

@@ -20,6 +20,8 @@ const (
 	writeRate = 512 << 20
 	// start is the restart of a server that has nothing to replay.
 	start = 280 * time.Millisecond
+	// gaussStart is the same for openGauss.
+	gaussStart = 1300 * time.Millisecond
 	// syncEachFile is added if the server opens and syncs every file before recovery.
 	syncEachFile = 200 * time.Millisecond
 	// memory is the period over which the replay rate is averaged.
@@ -49,6 +51,7 @@ type Sample struct {
 
 	Buffers, Segment wal.Bytes // the sizes of shared_buffers and of a WAL segment
 	SyncsEachFile    bool
+	Gauss            bool // the server is openGauss
 }
 
 func (s *Sample) backlog() wal.Bytes { return s.From.Behind(s.End) }
@@ -148,6 +151,9 @@ func (m Meter) Time() time.Duration {
 		amount -= min(amount, max(p.from, s.From).Behind(p.to))
 	}
 	fixed := start
+	if s.Gauss {
+		fixed = gaussStart
+	}
 	if s.SyncsEachFile {
 		fixed += syncEachFile
 	}

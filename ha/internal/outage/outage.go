@@ -14,6 +14,8 @@ import (
 const (
 	// takeOver is the time from the start of an election until a standby without a backlog commits.
 	takeOver = 350 * time.Millisecond
+	// gaussTakeOver is the same for openGauss.
+	gaussTakeOver = 750 * time.Millisecond
 	// sessionExit is how long each session delays the exit of a crashed server, and sessionLogin how long
 	// each client that connects again delays the first commit.
 	sessionExit, sessionLogin = 3 * time.Millisecond, 700 * time.Microsecond
@@ -29,6 +31,9 @@ const (
 type Cluster struct {
 	Restart  time.Duration // the primary's restart after a crash; 0 if unknown
 	Standbys []Standby
+
+	// Gauss is true for openGauss. Its sessions are threads, which exit together, and a crashed primary is always restarted first.
+	Gauss bool
 
 	Paused   bool // a crashed server is not restarted
 	Elects   bool // the standbys may and can elect a successor without an operator
@@ -96,7 +101,8 @@ func (c *Cluster) FailsOverAtOnce() bool {
 	strict := *c
 	strict.Degrade = 0 // a degraded successor would commit sooner only by giving up its confirmations
 	replay, ok := strict.Replay()
-	return ok && c.Lossless && !c.LimitSet && c.inPlace() > takeOver+replay+worthFailover
+	permitted := c.Lossless && !c.LimitSet && !c.Gauss
+	return ok && permitted && c.inPlace() > takeOver+replay+worthFailover
 }
 
 // Slow reports whether a crash recovery takes so long that an election should not wait for it.
@@ -112,15 +118,24 @@ func (c *Cluster) HostLost(sessions int) time.Duration {
 	if c.Quorum {
 		detect = c.SuspectAfter
 	}
-	return max(detect, replay) + resume(sessions) // the standbys keep replaying while they wait
+	return max(detect, replay) + c.resume(sessions) // the standbys keep replaying while they wait
 }
 
 // resume returns the time from the start of an election until the first commit.
-func resume(sessions int) time.Duration { return takeOver + time.Duration(sessions)*sessionLogin }
+func (c *Cluster) resume(sessions int) time.Duration {
+	logins := time.Duration(sessions) * sessionLogin
+	if c.Gauss {
+		return gaussTakeOver + logins
+	}
+	return takeOver + logins
+}
 
 // ServerKilled returns the outage after a crash of the primary's server, or 0 if there is no estimate.
 func (c *Cluster) ServerKilled(sessions int) time.Duration {
 	restart, exit := c.inPlace(), time.Duration(sessions)*sessionExit
+	if c.Gauss {
+		exit = 0
+	}
 	if restart != 0 {
 		restart += exit
 	}
@@ -132,7 +147,7 @@ func (c *Cluster) ServerKilled(sessions int) time.Duration {
 	case !ok || restart == 0:
 		return restart
 	case c.FailsOverAtOnce():
-		return max(exit, replay) + resume(sessions)
+		return max(exit, replay) + c.resume(sessions)
 	}
 	wait := max(c.RestartLimit, 0)
 	if c.Quorum {
@@ -141,7 +156,7 @@ func (c *Cluster) ServerKilled(sessions int) time.Duration {
 	if restart <= wait {
 		return restart
 	}
-	return max(wait, replay) + resume(sessions)
+	return max(wait, replay) + c.resume(sessions)
 }
 
 // Delays replaces the replay times of candidates with how much longer each takes than the quickest,

@@ -102,10 +102,19 @@ func (r Rule) OpensTo(addr netip.Addr) bool {
 	return r.method != "reject" && (r.network.Contains(addr) || r.hasGaps)
 }
 
+// OpeningUser is the user in a rule that exists only for that check.
+const OpeningUser = "gausskit_none"
+
+// NeedsOpening reports whether the rule is for other hosts, but does not let them pass that check.
+func (r Rule) NeedsOpening() bool { return r.AdmitsRemote() && !r.network.IsValid() && !r.hasGaps }
+
+// IsSameNet reports whether the rule is for the server's subnets.
+func (r Rule) IsSameNet() bool { return r.address == "samenet" }
+
 // NumericDoubt reports a rule for other hosts that has no numeric address, if none of the rules of an
 // openGauss server opens it to another host. See [Rule.OpensTo].
 func (r Rule) NumericDoubt(all []Rule) (Doubt, bool) {
-	if !r.AdmitsRemote() || r.network.IsValid() || r.hasGaps {
+	if !r.NeedsOpening() {
 		return Doubt{}, false
 	}
 	for _, o := range all {

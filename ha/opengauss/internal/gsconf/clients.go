@@ -70,6 +70,9 @@ func isOneOf(list []conf.HBARule) func(conf.HBARule) bool {
 	}
 }
 
+// HasClientRules reports whether the engine may have written client rules.
+func (c *Files) HasClientRules() bool { return c.Dir.MayBeMarked(accessRecord) }
+
 func (c *Files) accessBefore() ([]string, error) {
 	text, err := os.ReadFile(c.Dir.RunPath(accessRecord))
 	if errors.Is(err, fs.ErrNotExist) || len(text) == 0 {
@@ -83,4 +86,31 @@ func (c *Files) recordAccess(rules []string) error {
 		return atomicfile.Remove(c.Dir.RunPath(accessRecord))
 	}
 	return c.Dir.Write(c.Dir.RunPath(accessRecord), []byte(strings.Join(rules, "\n")+"\n"))
+}
+
+// accessCopy is the copy of accessRecord in the data directory, which is part of each backup.
+const accessCopy = "gausskit.access"
+
+// copyAccessRecord updates accessCopy.
+func (c *Files) copyAccessRecord(rules []string) error {
+	text := strings.Join(rules, "\n") + "\n"
+	if len(rules) == 0 {
+		return c.Dir.Remove(accessCopy)
+	}
+	if old, err := c.Dir.Read(accessCopy); err == nil && string(old) == text {
+		return nil
+	}
+	return c.Dir.Write(c.Dir.Path(accessCopy), []byte(text))
+}
+
+// InheritAccessRecord takes the record of the client rules from a backup in the data directory. The next call of Admit
+// then removes the rules that have been withdrawn since the backup.
+func (c *Files) InheritAccessRecord() error {
+	text, err := c.Dir.Read(accessCopy)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return c.Dir.Write(c.Dir.RunPath(accessRecord), text)
 }

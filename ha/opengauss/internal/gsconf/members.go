@@ -14,7 +14,7 @@ import (
 
 // Admission lists the connections that pg_hba.conf must allow.
 type Admission struct {
-	Hosts   []netip.Addr // hosts of the members of both clusters
+	Hosts   []netip.Addr // hosts of the members of both clusters; none if the engine keeps no rules for them
 	User    string       // database user that the engines log in as
 	Clients []string     // client rules, in order
 
@@ -66,7 +66,10 @@ func (c *Files) Admit(ctx context.Context, a Admission) error {
 		}
 		return nil
 	})
-	if err != nil || slices.Equal(before, a.Clients) {
+	if err != nil {
+		return err
+	}
+	if err := c.copyAccessRecord(a.Clients); err != nil || slices.Equal(before, a.Clients) {
 		return err
 	}
 	return c.recordAccess(a.Clients)
@@ -88,6 +91,9 @@ func (c *Files) rulesFor(host netip.Addr, engineUser string) []conf.HBARule {
 // a.Hosts. It looks for the pair of rules that Admit writes for each host, so it also finds rules
 // written by an earlier release or copied along with the data.
 func (c *Files) dismiss(ctx context.Context, h *conf.HBA, a Admission) error {
+	if len(a.Hosts) == 0 {
+		return nil
+	}
 	rules := h.Rules()
 	has := func(want conf.HBARule) bool {
 		return slices.ContainsFunc(rules, func(r conf.HBARule) bool { return r.String() == want.String() })

@@ -106,3 +106,22 @@ func (d *Dir) repairPermissions() error {
 	}
 	return nil
 }
+
+// SharedState inspects the directory of an instance on shared storage, which has none of the clients' data.
+func (d *Dir) SharedState() (ha.DataState, error) {
+	entries, err := os.ReadDir(d.DataDir)
+	switch {
+	case errors.Is(err, os.ErrNotExist), err == nil && len(entries) == 0:
+		return ha.DataNone, nil
+	case err != nil:
+		return ha.DataUnknown, err
+	}
+	ok, err := engine.Exists(d.Path("PG_VERSION"))
+	switch {
+	case err != nil:
+		return ha.DataUnknown, err
+	case !ok:
+		return ha.DataForeign, nil
+	}
+	return ha.DataPresent, nil
+}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/ha/postgres/internal/prewarm"
+	"github.com/gausskit/gausskit/internal/engine/prewarm"
 )
 
 func layout() prewarm.Layout { return prewarm.Layout{BlockSize: 8192, SegmentBlocks: 131072} }

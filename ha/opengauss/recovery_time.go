@@ -1,0 +1,47 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+	"math"
+	"sync"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/internal/outage"
+	"github.com/gausskit/gausskit/internal/host/monotime"
+	"github.com/gausskit/gausskit/internal/message/readiness"
+)
+
+// recoveryMeter estimates [ha.Observation].RecoveryTime.
+type recoveryMeter struct {
+	mu    sync.Mutex
+	once  sync.Once
+	clock monotime.Clock
+	meter outage.Meter
+}
+
+// addRecoveryTime adds the estimate to the observation of a server that responds. A DCF group has its own elections.
+func (mo *monitor) addRecoveryTime(ctx context.Context, pid int, o *ha.Observation) {
+	if mo.cfg.DCF {
+		return
+	}
+	delay, _ := givenParameters(mo.managed.parameters()).number("recovery_min_apply_delay")
+	s := outage.Sample{
+		Gauss: true, Process: pid, Standby: !o.Writable, End: o.LSN, From: o.Applied, Unknown: !o.Writable && (o.Recovering || delay > 0),
+		Buffers: math.MaxInt64, Segment: segmentSize, // the WAL alone bounds the dirty buffers
+	}
+	if o.Writable {
+		control, _ := mo.control.read(ctx) // 0 means no estimate
+		s.From = control.Redo
+	}
+	r := &mo.recovery
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.once.Do(func() { r.clock = monotime.Start() })
+	s.At = r.clock.Since()
+	r.meter = r.meter.Sampled(s)
+	o.RecoveryTime = r.meter.Time()
+	o.Warnings = o.Warnings.With(readiness.ReplayBacklog, r.meter.Warning())
+}

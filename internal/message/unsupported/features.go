@@ -1,0 +1,86 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package unsupported
+
+import "slices"
+
+// Mode is the kind of cluster that lacks a feature.
+type Mode string
+
+// The kinds of cluster. OpenGauss includes the other two.
+const (
+	OpenGauss     Mode = "openGauss"
+	DCF           Mode = "DCF"
+	SharedStorage Mode = "shared storage"
+)
+
+// Feature is one row of the list.
+type Feature struct {
+	With Mode
+	// Keys are the keys of the member file that the member refuses with Refusal.
+	Keys []string
+	// Name describes, in Markdown, a feature without such keys. If it has a Reason, the code that refuses it must give that too.
+	Name string
+	// Reason is why the server makes the feature impossible or meaningless. It is empty if the feature is only not implemented.
+	Reason string
+	// Source is the evidence in the server's code.
+	Source string
+}
+
+// Refusal returns the message for one of the keys.
+func (f Feature) Refusal() string {
+	if f.Reason == "" {
+		return "is not implemented for " + string(f.With)
+	}
+	return "cannot be used with " + string(f.With) + ", because " + f.Reason
+}
+
+// OtherParams is why openGauss takes only some of replication.params.
+const OtherParams = "the WAL receiver writes its own connection string"
+
+// Features returns the features that a kind of cluster lacks. Any other mode stands for streaming replication.
+func Features(mode Mode) []Feature {
+	return slices.DeleteFunc(All(), func(f Feature) bool { return f.With != OpenGauss && f.With != mode })
+}
+
+// All returns the list.
+func All() []Feature {
+	return []Feature{
+		{
+			With: OpenGauss, Keys: []string{"replication.networks"}, Source: "`hba.cpp`, `is_node_internal_connection`",
+			Reason: "the server replicates only to the single addresses in its channels, which replication.peers sets",
+		},
+		{
+			With: OpenGauss, Keys: []string{"replication.clientCert"}, Source: "`fe-connect.cpp`, `remotetype`",
+			Reason: "gs_ctl build copies the database without TLS, so the server cannot require a certificate for that",
+		},
+		{With: OpenGauss, Name: "`replication.params`, except for TLS", Reason: OtherParams, Source: "`libpqwalreceiver.cpp`"},
+		{
+			With: OpenGauss, Keys: []string{"server.superuser"}, Source: "`hba.cpp`, `check_hba`",
+			Reason: "only an initial user with the name of server.osUser can log in without a password",
+		},
+		{With: DCF, Name: "`gausskit failover`", Reason: "the database elects its leader itself", Source: "`pg_ctl.cpp`, `do_failover`"},
+		{With: DCF, Name: "`durability`", Reason: "the group's majority confirms commits"},
+		{With: DCF, Name: "`approve`, `askPrimary`", Reason: "the group elects its own leader"},
+		{With: DCF, Name: "`fencing`", Reason: "only a majority can commit"},
+		{With: DCF, Name: "`failSafe`", Reason: "writes do not depend on a lease"},
+		{
+			With: SharedStorage, Keys: []string{"server.copy", "server.afterCopy", "server.copyInPlace", "server.savedWal", "replication.peers"},
+			Reason: "the members neither copy, rewind nor stream their one database",
+		},
+		{With: SharedStorage, Keys: []string{"server.prewarmRate"}, Reason: "DSS reads the volumes without the page cache", Source: "`dss_file_def.h`, `O_DIRECT`"},
+		{With: SharedStorage, Name: "`durability`", Reason: "the cluster has a single copy of the data"},
+		{With: SharedStorage, Name: "`askPrimary`", Reason: "standbys do not detect failures"},
+		{With: SharedStorage, Name: "`failSafe`", Reason: "writes do not depend on a lease"},
+
+		{With: OpenGauss, Name: "[permanent physical slots](../operate/replication.md#permanent-physical-slots)"},
+		{With: OpenGauss, Name: "the detection of [a database copy during a backup](../operate/replication.md#copy-or-move-a-database)"},
+		{With: OpenGauss, Name: "the comparison of pages before `gausskit reinit`"},
+		{With: OpenGauss, Name: "an immediate failover in place of a long crash recovery"},
+		{With: DCF, Keys: []string{"server.copy"}},
+		{With: DCF, Name: "`shadow`, a second site, `expectedOutage`"},
+		{With: SharedStorage, Keys: []string{"server.upgradePrograms", "setup.initOptions", "setup.program", "replication.otherCluster"}},
+		{With: SharedStorage, Name: "`shadow`, `gausskit failover`, `expectedOutage`"},
+	}
+}
