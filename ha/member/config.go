@@ -260,7 +260,7 @@ type Peer struct {
 
 // Server configures the database server.
 type Server struct {
-	// Listen is the value of listen_addresses. Default: the host of address, and with openGauss also 127.0.0.1 if the port is free there.
+	// Listen is the value of listen_addresses. Default: the host of address, and for a new openGauss member also 127.0.0.1 if the port is free there.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
 	// Parameters are server parameters for this member, such as shared_buffers. They override the
 	// cluster's parameters; see docs/operate/parameters.md. A reload applies them to the running server.

@@ -41,7 +41,8 @@ type Config struct {
 	// Port is the port for clients; required, 1 to 65530. The server also uses Port+1 for
 	// replication.
 	Port int
-	// Listen is the value of listen_addresses. Default Host, and also 127.0.0.1 if the ports are free there.
+	// Listen is the value of listen_addresses. Default Host. Data that the engine has created in an empty
+	// directory also gets 127.0.0.1, if the ports are free there.
 	Listen string
 
 	// Peers are the other members, at most 8. The server needs a channel to a member before it can

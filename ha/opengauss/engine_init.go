@@ -74,6 +74,9 @@ func (iz *initializer) init(ctx context.Context, mounts *engine.MountWatch) erro
 	if err := iz.dir.AboutToServe(); err != nil {
 		return err
 	}
+	if err := iz.dir.Mark(gsdata.LoopbackMarker, loopback); err != nil {
+		return err
+	}
 	if err := iz.conf.RecordParameters(nil); err != nil {
 		return err
 	}

@@ -64,6 +64,11 @@ func (co *copier) copy(ctx context.Context, spec ha.RejoinSpec, why error) error
 	if err != nil {
 		return err
 	}
+	if state == ha.DataNone {
+		if err := co.dir.Mark(gsdata.LoopbackMarker, loopback); err != nil {
+			return err
+		}
+	}
 	co.log.Info("copying the data from the upstream", zap.String("upstream", string(spec.Upstream.Member)), zap.NamedError("why", why))
 	began := time.Now()
 	if err = build(ctx, permit, spec.Upstream, spaces); err != nil {

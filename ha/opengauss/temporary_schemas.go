@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -20,11 +21,12 @@ const (
 )
 
 // listenAddresses returns the value of listen_addresses for a file. The thread that drops the schemas of lost sessions
-// connects to localhost (twophasecleaner.cpp: DropTempNamespace), so the default includes that address. The server does
-// not start if a port is in use there, and a running server keeps its addresses.
+// connects to localhost (twophasecleaner.cpp: DropTempNamespace), so the default of new data includes that address. The
+// server does not start if a port is in use there, and a running server keeps its addresses.
 func (mc *managedConfig) listenAddresses(ctx context.Context, f *conf.File, starts bool) string {
 	host, err := netip.ParseAddr(mc.cfg.Host)
-	if !mc.defaultListen || err != nil || host.IsLoopback() || host.IsUnspecified() {
+	wanted := mc.defaultListen && mc.dir.IsMarkedWith(gsdata.LoopbackMarker, loopback)
+	if !wanted || err != nil || host.IsLoopback() || host.IsUnspecified() {
 		return mc.cfg.Listen
 	}
 	both := mc.cfg.Listen + "," + loopback

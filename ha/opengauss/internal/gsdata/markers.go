@@ -49,6 +49,10 @@ const NodeMarker = "node-name"
 // later check passes or the data is copied again.
 const MissingMarker = "missing-files"
 
+// LoopbackMarker is a file in the run directory that lets the server also listen on the loopback address by default. Data
+// of earlier releases lacks it, because another program on such a host may use the port there.
+const LoopbackMarker = "listens-on-loopback"
+
 // Mark writes a marker file with one line of content, and creates the run directory if needed.
 func (d *Dir) Mark(name, why string) error {
 	if err := d.MakeDir(d.RunDir); err != nil {
