@@ -92,7 +92,7 @@ func TestUnsupportedFeaturesAreRefusedWithTheirReason(t *testing.T) {
 				t.Errorf("%s with %s: the error is %v, want %q", key, f.With, err, f.Refusal())
 			}
 		}
-		if len(f.Keys) > 0 || f.Reason == "" {
+		if len(f.Keys) > 0 || f.Reason == "" || f.Implicit {
 			continue
 		}
 		refusal := fmt.Sprint(checkFile(f.With, samples[f.Name]))

@@ -26,6 +26,8 @@ type Feature struct {
 	Reason string
 	// Source is the evidence in the server's code.
 	Source string
+	// Implicit is true if no key or command requests the feature, so that there is nothing to refuse.
+	Implicit bool
 }
 
 // Refusal returns the message for one of the keys.
@@ -65,6 +67,22 @@ func All() []Feature {
 		{With: DCF, Name: "`approve`, `askPrimary`", Reason: "the group elects its own leader"},
 		{With: DCF, Name: "`fencing`", Reason: "only a majority can commit"},
 		{With: DCF, Name: "`failSafe`", Reason: "writes do not depend on a lease"},
+		{
+			With: DCF, Name: "a renewed certificate for `dcf_ssl` without a restart", Implicit: true,
+			Reason: "DCF reads its certificate only at the start", Source: "`mec_func.c`, `mec_init_ssl`",
+		},
+		{
+			With: DCF, Name: "authentication of a connecting node", Implicit: true,
+			Reason: "DCF does not require the peer's certificate", Source: "`mec_func.c`, `mec_init_ssl`",
+		},
+		{
+			With: DCF, Name: "the same leader, and unlogged rows, after `gausskit start`", Implicit: true,
+			Reason: "every server starts as a standby, and the group elects",
+		},
+		{
+			With: SharedStorage, Name: "`tls` between the servers", Implicit: true,
+			Reason: "DMS and DSS of 6.0 disable TLS whatever their parameters say", Source: "`mes_func.c`, `mes_init_ssl`",
+		},
 		{
 			With: SharedStorage, Keys: []string{"server.copy", "server.afterCopy", "server.copyInPlace", "server.savedWal", "replication.peers"},
 			Reason: "the members neither copy, rewind nor stream their one database",
