@@ -54,7 +54,7 @@ func featureSamples() map[string]string {
 		"replication.networks": "[samenet]", "replication.clientCert": "verify-ca", "replication.otherCluster": "['10.0.1.1:5432']",
 		"replication.peers": "[{name: m2, address: '10.0.0.2:5432'}]", "server.superuser": "admin", "server.copy": program, "server.afterCopy": program,
 		"server.copyInPlace": "true", "server.savedWal": "{keep: 2}", "server.prewarmRate": "16 MiB", "server.upgradePrograms": "/opt/next",
-		"setup.initOptions": "[--locale=C]", "setup.program": program,
+		"setup.initOptions": "[--locale=C]", "setup.program": program, "setup.restore": program,
 
 		"`replication.params`, except for TLS": "replication.params: {keepalives: '1'}",
 		"`durability`":                         "settings.durability: {k: 1}",
@@ -93,6 +93,9 @@ func TestUnsupportedFeaturesAreRefusedWithTheirReason(t *testing.T) {
 			}
 		}
 		if len(f.Keys) > 0 || f.Reason == "" || f.Implicit {
+			continue
+		}
+		if f.Reason == unsupported.RestoreInPlace { // package inplace refuses with that constant
 			continue
 		}
 		refusal := fmt.Sprint(checkFile(f.With, samples[f.Name]))

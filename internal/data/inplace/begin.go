@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/message/unsupported"
 )
 
 const byHand = "docs/operate/point-in-time-recovery.md#restore-by-hand"
@@ -172,7 +173,7 @@ func (s *state) obstacle(action Action) error {
 	case s.Phase == Replacing || s.Phase == Starting:
 		return refuse("the cluster's records are being replaced; try again in a moment")
 	case c.Settings.Arbitration == ha.ArbitrationStorage:
-		return refuse("the database on shared storage cannot be set aside, because gs_probackup restores only to empty volume groups")
+		return refuse("the database on shared storage cannot be set aside, because %s", unsupported.RestoreInPlace)
 	case c.FollowingRev != 0:
 		return refuse("a standby cluster copies its database from its source; restore that cluster")
 	case c.Pause.Upgrade:

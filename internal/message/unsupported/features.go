@@ -41,6 +41,9 @@ func (f Feature) Refusal() string {
 // OtherParams is why openGauss takes only some of replication.params.
 const OtherParams = "the WAL receiver writes its own connection string"
 
+// RestoreInPlace is why the database on shared storage cannot be restored in place.
+const RestoreInPlace = "gs_probackup restores only to empty volume groups"
+
 // Features returns the features that a kind of cluster lacks. Any other mode stands for streaming replication.
 func Features(mode Mode) []Feature {
 	return slices.DeleteFunc(All(), func(f Feature) bool { return f.With != OpenGauss && f.With != mode })
@@ -88,6 +91,7 @@ func All() []Feature {
 			Reason: "the members neither copy, rewind nor stream their one database",
 		},
 		{With: SharedStorage, Keys: []string{"server.prewarmRate"}, Reason: "DSS reads the volumes without the page cache", Source: "`dss_file_def.h`, `O_DIRECT`"},
+		{With: SharedStorage, Name: "`gausskit restore --to`, `gausskit set-aside`", Reason: RestoreInPlace, Source: "`restore.cpp`, `do_restore_or_validate`"},
 		{With: SharedStorage, Name: "`durability`", Reason: "the cluster has a single copy of the data"},
 		{With: SharedStorage, Name: "`askPrimary`", Reason: "standbys do not detect failures"},
 		{With: SharedStorage, Name: "`failSafe`", Reason: "writes do not depend on a lease"},
@@ -98,7 +102,7 @@ func All() []Feature {
 		{With: OpenGauss, Name: "an immediate failover in place of a long crash recovery"},
 		{With: DCF, Keys: []string{"server.copy"}},
 		{With: DCF, Name: "`shadow`, a second site, `expectedOutage`"},
-		{With: SharedStorage, Keys: []string{"server.upgradePrograms", "setup.initOptions", "setup.program", "replication.otherCluster"}},
-		{With: SharedStorage, Name: "`shadow`, `gausskit failover`, `expectedOutage`"},
+		{With: SharedStorage, Keys: []string{"server.upgradePrograms", "setup.initOptions", "setup.program", "setup.restore", "replication.otherCluster"}},
+		{With: SharedStorage, Name: "`backupRepository`, `shadow`, `gausskit failover`, `expectedOutage`"},
 	}
 }
