@@ -293,10 +293,11 @@ func (r *Reign) leftBehind(m *Member) bool {
 }
 
 // excludes reports whether a server has WAL that is not part of the term's timeline. The holder has compared the WAL of
-// a standby that streams from it. Such a standby's timeline can lag, because openGauss reports that of the replayed WAL.
+// a standby that streams from it. Until it replays past the start, openGauss reports the older timeline for such a standby.
 func (r *Reign) excludes(o *Observation) bool {
-	follows := o.Streaming && o.Upstream == r.Holder
-	return !follows && o.Timeline != 0 && o.Timeline < r.Timeline && o.LSN > max(r.Start, r.Received)
+	start := max(r.Start, r.Received)
+	follows := o.Streaming && o.Upstream == r.Holder && o.Applied <= start
+	return !follows && o.Timeline != 0 && o.Timeline < r.Timeline && o.LSN > start
 }
 
 // reserveFor returns how long a released grant is reserved for its designated successor.

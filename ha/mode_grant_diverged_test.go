@@ -16,17 +16,20 @@ func TestStandbyThatStreamsFromThePrimaryHasNotDiverged(t *testing.T) {
 		name      string
 		streaming bool
 		upstream  ha.MemberID
+		replayed  ha.LSN // bytes past the start
 		want      ha.State
 	}{
-		{"streams from the primary", true, "m1", ha.StateStandby},
-		{"streams from another member", true, "m3", ha.StateRebuilding},
-		{"does not stream", false, "m1", ha.StateRebuilding},
+		{"streams from the primary", true, "m1", 0, ha.StateStandby},
+		{"has replayed past the start", true, "m1", 40, ha.StateRebuilding},
+		{"streams from another member", true, "m3", 0, ha.StateRebuilding},
+		{"does not stream", false, "m1", 0, ha.StateRebuilding},
 	} {
 		in := idleStandby()
 		r, o := &in.View.Cluster.Reign, &in.View.Obs
 		r.Promoted = true
 		r.Timeline = o.Timeline + 1
 		r.Start = o.LSN - 40
+		o.Applied = r.Start + x.replayed
 		o.Streaming = x.streaming
 		o.Upstream = x.upstream
 		if d := ha.Decide(in); d.To != x.want {
