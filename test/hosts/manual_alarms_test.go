@@ -88,9 +88,6 @@ func (r *reader) losePrimaryInPause() (lost *host) {
 	r.Until("a new primary", func() bool { return r.primaryAmong(r.Others(lost)) != nil })
 	r.enter(r.primaryAmong(r.Others(lost)), "gausskit sql 'ALTER ROLE app RESET synchronous_commit'")
 	r.wholeAmong(r.Others(lost)) // no standby counts as synchronous while a role's commits do not wait
-	r.open("operate/failover.md")
-	r.values["anna"] = "root"
-	r.run(h, "gausskit history")
 	return lost
 }
 

@@ -53,6 +53,7 @@ func TestManualAsPrinted(t *testing.T) {
 		{"back up", r.backUp},
 		{"restore to a time", r.restoreInPlace},
 		{"switch over", r.switchOver}, // after the restore, which begins a new history
+		{"fail over", r.failOver},
 		{"backup-failed", r.loseBackups},
 		{"add and remove a member", func() { r.exchangeMember(spare) }},
 		{"writes-blocked", r.blockWrites},
@@ -175,7 +176,9 @@ func (r *reader) backUp() {
 	r.AwaitOutput(first, 0, "\nverified", "status")
 	primary := r.awaitFullRedundancy()
 	r.run(primary, "gausskit backup")
+	r.query("CREATE TABLE after_backup ()") // the manual's verification replays a transaction
 	r.run(primary, `gausskit sql "SELECT pg_create_restore_point*`)
+	r.AwaitOutput(primary, 0, "unarchived0", "sql", "SELECT 'unarchived' || count(*) FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'")
 	r.values["s3://backups/production"] = "/mnt/backup"
 	r.run(first, "gausskit backup list")
 	r.run(r.standby(), "gausskit backup verify")
@@ -235,4 +238,14 @@ func (r *reader) listPeers(h *host) {
 	text, err := yaml.Dump(file)
 	r.Must(err)
 	r.WriteFile(h.File, string(text), 0o644)
+}
+
+func (r *reader) failOver() {
+	lost := r.awaitFullRedundancy()
+	r.PowerOff(lost)
+	primary := r.wholeAmong(r.Others(lost))
+	r.open("operate/failover.md")
+	r.values["anna"] = "root"
+	r.run(primary, "gausskit history")
+	r.Boot(lost)
 }
