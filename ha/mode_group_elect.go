@@ -62,6 +62,7 @@ func (d groupArbiter) trigger() Trigger {
 		switch {
 		case d.myTurn() && d.stopper.stopped: // stop first: a running server may be the leader, and would have no source to copy
 			return TriggerDiverged
+		case d.flights[LaneStop].ID != 0 && d.stopper.delaysStart(&d.flights[LaneStop]): // only this state ends a stop that hangs
 		case !d.held():
 			return TriggerReady
 		}

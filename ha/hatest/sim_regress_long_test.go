@@ -168,6 +168,7 @@ func brokenSeeds() []brokenSeed {
 		{180, hatest.ThemeStorage, "a primary waited for a second reform, and was replaced after the timeout for one"},
 		{5018022, hatest.ThemeStorage, "the same, and the first reform had begun before the primary was found unresponsive"},
 		{6004548, hatest.ThemeStorage, "a reform stayed pending for a long time, because the primary could not be queried"},
+		{4015425, hatest.ThemeDCF, "a stop that did not return kept its member down for ten minutes after the cluster's start"},
 		{916655, hatest.ThemeDCF, "a follower that was not receiving WAL became a voter, and no majority had the WAL any more"},
 		{7661, hatest.ThemeDCF, "a node left the group while the only other follower had stopped receiving WAL"},
 		{3003722, hatest.ThemeDCF, "the same, and the leader's last observation was from before that"},
