@@ -179,7 +179,7 @@ func dcfBugs() []Mutation {
 				"case false:"}},
 		},
 		{
-			Name: "leading member waits for a leader to copy from", First: 4015425, Theme: theme, Breaks: []string{"recovery"},
+			Name: "leading member waits for a leader to copy from", Play: "recovery-running-server-stops-before-its-copy", Breaks: []string{"recovery"},
 			Edits: []Edit{{group,
 				"case d.myTurn() && d.stopper.stopped:",
 				"case d.myTurn():"}},
