@@ -159,7 +159,8 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 //
 // AwaitPrimary returns at once if the records show such a primary, even one that has just failed
 // and is not yet replaced. To wait for a new primary, range over [Admin.Watch] until a status is
-// Writable and has a higher Term.
+// Writable and has a higher Term. Do the same to wait for the other members, which may not have
+// joined yet: a switchover is refused while there is no other member.
 func (a *Admin) AwaitPrimary(ctx context.Context) (ClusterStatus, error) {
 	watch, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -52,7 +52,8 @@ func ExampleHook() {
 		return nil
 	}
 
-	ctx := context.Background()
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
 	store, servers := memory.New(), hatest.NewServers()
 	for _, name := range []ha.MemberID{"m1", "m2"} {
 		server := servers.Server(name)
@@ -63,8 +64,10 @@ func ExampleHook() {
 		defer node.Close(ctx)
 	}
 	admin := ha.NewAdmin(store, "orders", "example")
-	if _, err := admin.AwaitPrimary(ctx); err != nil {
-		log.Fatal(err)
+	for status := range admin.Watch(ctx) {
+		if status.Writable && len(status.Members) == 2 {
+			break
+		}
 	}
 
 	answer, err := admin.Switchover(ctx, "")

@@ -16,7 +16,8 @@ import (
 // Three members in one program. In production each runs in a program of its
 // own, with an engine from postgres.New and a store from etcd.Dial.
 func Example() {
-	ctx := context.Background()
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
 	store, servers := memory.New(), hatest.NewServers()
 	for _, name := range []ha.MemberID{"m1", "m2", "m3"} {
 		server := servers.Server(name)
@@ -31,9 +32,11 @@ func Example() {
 	}
 
 	admin := ha.NewAdmin(store, "orders", "example")
-	before, err := admin.AwaitPrimary(ctx)
-	if err != nil {
-		log.Fatal(err)
+	var before ha.ClusterStatus
+	for before = range admin.Watch(ctx) { // a manager joins the cluster after Start has returned
+		if before.Writable && len(before.Members) == 3 {
+			break
+		}
 	}
 	answer, err := admin.Switchover(ctx, "") // to the best standby
 	fmt.Println(answer.Code, err, "in term", answer.Term, answer.Primary != before.Primary)

@@ -22,6 +22,8 @@ func main() {
 }
 
 func run(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	store, net := memory.New(), newNetwork("m1", "m2", "m3")
 	for name, s := range net.servers {
 		node, err := ha.Start(ctx, ha.Config{Cluster: "toy", Name: name, Address: s.address(), Engine: engine{s}, Store: store})
@@ -31,9 +33,11 @@ func run(ctx context.Context) error {
 		defer node.Close(ctx)
 	}
 	admin := ha.NewAdmin(store, "toy", "example")
-	before, err := admin.AwaitPrimary(ctx)
-	if err != nil {
-		return err
+	var before ha.ClusterStatus
+	for before = range admin.Watch(ctx) { // a manager joins the cluster after Start has returned
+		if before.Writable && len(before.Members) == len(net.servers) {
+			break
+		}
 	}
 	if err := net.servers[before.Primary].write("order 1"); err != nil {
 		return err
