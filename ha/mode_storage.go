@@ -26,7 +26,8 @@ import (
 //   - Promote asks the primary's server to switch over to this one, and returns when this
 //     one accepts writes.
 //
-// Follow, Detach, Rejoin, Init and SetSync are not called.
+// Follow, Detach, Rejoin and SetSync are not called. Init is called only to restore a backup: on one member
+// of a new cluster, while Observe reports no data and the warning [AlarmRestoring].
 type StorageMember interface {
 	// FenceHost revokes write access from the host of another member's instance. It returns nil only
 	// after verifying that the host is no longer registered with the storage. The host then cannot
@@ -238,11 +239,18 @@ func (d storageArbiter) dutyStorageStarting() {
 	if !d.session.recordsLoaded || !d.server.fresh() {
 		return
 	}
+	_, restoring := o.Warnings.Get(AlarmRestoring)
+	awaitsRestore := restoring && o.Data == DataNone
 	switch {
 	case d.in.Self.Shadow:
 		d.setProblem(cause.NoStorageShadow, "shadow mode does not support clusters on shared storage; remove Shadow from the configuration")
 	case !d.in.Self.CanShare:
 		d.setProblem(cause.NoStorageEngine, "the cluster's settings have Arbitration shared storage, which this member's engine does not support")
+	case awaitsRestore && d.c.Identity.SystemID != "":
+		d.setProblem(cause.NoSharedDatabase, "the storage waits for a restore, but the store has the records of an earlier database; run gausskit forget")
+	case awaitsRestore && d.in.Self.CanInit:
+		d.createDatabase()
+	case awaitsRestore:
 	case o.Data != DataPresent:
 		d.setProblem(cause.NoSharedDatabase, "the data directory contains no database instance; create it first")
 	case o.Storage == nil:

@@ -32,7 +32,7 @@ type backupSupervisor struct {
 func (c *Config) backupSupervisor() backupSupervisor {
 	return backupSupervisor{
 		name: c.Name, host: c.host(), sql: c.sqlClient(), status: c.statusReader(),
-		timeout: cmp.Or(time.Duration(c.Backup.Limit), DefaultCopyLimit), exclusive: c.Engine == OpenGauss && !c.sharesStorage(),
+		timeout: cmp.Or(time.Duration(c.Backup.Limit), DefaultCopyLimit), exclusive: c.Engine == OpenGauss,
 	}
 }
 

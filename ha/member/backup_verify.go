@@ -84,7 +84,6 @@ type backupVerifier struct {
 	restore    ha.Restore
 	dir        string             // in which the scratch directory is created
 	variables  []string           // name the cluster and the member
-	shared     bool               // the cluster is on shared storage
 	repository *repositoryBackups // nil without backupRepository
 	values     func() params.Set  // reads the server's parameters
 	host       localHost
@@ -96,8 +95,7 @@ func (c *Config) backupVerifier() backupVerifier {
 	v := backupVerifier{
 		restore: c.scratchRestore(), dir: cmp.Or(c.BackupVerify.Dir, c.runDir()),
 		variables: []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)},
-		shared:    c.Settings.Arbitration == ha.ArbitrationStorage, values: c.ServerValues,
-		host: c.host(), sql: c.sqlClient(), status: c.statusReader(),
+		values:    c.ServerValues, host: c.host(), sql: c.sqlClient(), status: c.statusReader(),
 	}
 	if c.hasRepository() {
 		v.repository = c.repositoryBackups()
@@ -107,8 +105,9 @@ func (c *Config) backupVerifier() backupVerifier {
 
 func (v backupVerifier) run(ctx context.Context, out io.Writer) (ha.VerifiedBackup, error) {
 	r := v.restore
-	if v.shared {
-		return ha.VerifiedBackup{}, v.host.origin.problem("settings.arbitration", "a backup of a cluster on shared storage cannot be verified")
+	storage, err := v.host.storage()
+	if err != nil {
+		return ha.VerifiedBackup{}, v.host.origin.problem("storage.dssHome", "%v", err)
 	}
 	if len(r.Run) == 0 && v.repository == nil {
 		return ha.VerifiedBackup{}, v.host.origin.problem("backupVerify.run", verifyRunMissing)
@@ -148,7 +147,7 @@ func (v backupVerifier) run(ctx context.Context, out io.Writer) (ha.VerifiedBack
 	}
 	result, err := restore.Verification{Restore: r, Records: v.host.backupRecords(local.account), Account: local.account, Dir: v.dir,
 		Format: format, Programs: local.bin, Superuser: local.dsn.User, Parameters: v.values().Parameters, Progress: out, Archived: archived,
-		Damage: damage}.Run(ctx)
+		Damage: damage, Storage: storage, InPieces: storage != nil && v.repository != nil}.Run(ctx)
 	if errors.Is(err, restore.ErrUnusable) {
 		err = failure{err}
 	}

@@ -90,7 +90,11 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 			if err != nil {
 				return nil, c.machineProblems(err)
 			}
-			return &sharedEngine{e, shared}, nil
+			adapted, err := c.newSharedEngine(e, shared)
+			if err != nil {
+				return nil, err
+			}
+			return adapted, nil
 		}
 		e, err := opengauss.New(cfg)
 		if err != nil {

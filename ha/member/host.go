@@ -26,6 +26,7 @@ type localHost struct {
 	address         string
 	dataDir         string
 	runDir          string
+	dssHome         string // empty without shared storage
 	osUser          string
 	superuser       string
 	programs        string
@@ -38,7 +39,7 @@ func (c *Config) host() localHost {
 	s := &c.Server
 	return localHost{
 		gauss: c.Engine == OpenGauss, address: c.Address, dataDir: c.DataDir, runDir: c.runDir(), osUser: s.OSUser, superuser: s.Superuser,
-		programs: s.Programs, upgradePrograms: s.UpgradePrograms, env: s.Env, origin: c.origin,
+		programs: s.Programs, upgradePrograms: s.UpgradePrograms, env: s.Env, origin: c.origin, dssHome: c.Storage.DSSHome,
 	}
 }
 

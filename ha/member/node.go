@@ -30,7 +30,7 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 	}
 	backupLikely := len(c.Server.Copy.Run) > 0 || setaside.HasRun(c.journalDir())
 	cfg.NoInit = backupLikely && !c.Setup.Create && !c.restores()
-	cfg.NoInit = cfg.NoInit || c.Setup.Existing
+	cfg.NoInit = cfg.NoInit || c.Setup.Existing || (c.sharesStorage() && !c.restores())
 	cfg.EmbeddedStore = c.UsesEmbeddedStore()
 	cfg.Hook = hook(func() *Config { return c })
 	cfg.Fencer = c.fencer(newFenceDevices(func() *Config { return c }))

@@ -72,7 +72,7 @@ func (m *Member) newParts(cfg *Config, store dcs.Store) []part {
 		&durabilityWatch{cluster: cfg.Cluster, file: m.durability, store: store, node: m.node},
 		setupReconciler{config: m.Config, engine: m.engine, node: m.node, log: log},
 		scheduledBackups{config: m.Config, node: m.node, clock: m.clocks.Verdict, log: log},
-		&archiver{config: m.Config, server: server, node: m.node, log: log, configured: cfg.hasRepository()},
+		&archiver{config: m.Config, server: server, node: m.node, log: log, configured: cfg.hasRepository() && !cfg.sharesStorage()},
 		repositoryUpkeep{config: m.Config, node: m.node, clock: m.clocks.Verdict, inCharge: m.inCharge, log: log},
 		walLimiter{config: m.Config, server: server, limit: &m.overrides.walLimit, node: m.node, log: log},
 		m.newPasswordRotation(cfg, store),

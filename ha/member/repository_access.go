@@ -80,6 +80,9 @@ func (r repositoryAccess) open(ctx context.Context) (backuprepo.Setup, error) {
 	s.BinDir = local.bin
 	s.SocketDir, s.Port = splitAddress(local.dsn.Addresses[0])
 	s.Days, _ = backuprepo.ParseRetention(r.retention) // a restore needs none
+	if err := r.host.addStorage(&s); err != nil {
+		return s, r.host.origin.problem(r.key, "%v", err)
+	}
 	if s.Location, err = backuprepo.ParseLocation(r.place.Location); err != nil {
 		return s, r.host.origin.problem(r.key+".location", "%v", err)
 	}

@@ -22,7 +22,7 @@ import (
 
 // withArchiving returns the server's parameters with those for backupRepository.
 func (c *Config) withArchiving(parameters map[string]string) map[string]string {
-	if !c.hasRepository() {
+	if !c.hasRepository() || c.sharesStorage() {
 		return parameters
 	}
 	all := map[string]string{"archive_timeout": "60"}
@@ -115,8 +115,14 @@ func (a *archiver) apply(ctx context.Context, c *Config) error {
 	defer a.server.reloads.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // the engine may be busy with a copy for hours
 	defer cancel()
-	waiting, err := a.server.writeParameters(ctx)
-	logPendingRestart(a.log, waiting)
+	var err error
+	if c.sharesStorage() {
+		err = trackChanges(ctx, c)
+	} else {
+		var waiting []string
+		waiting, err = a.server.writeParameters(ctx)
+		logPendingRestart(a.log, waiting)
+	}
 	if err != nil || c.hasRepository() {
 		return err
 	}
@@ -126,7 +132,7 @@ func (a *archiver) apply(ctx context.Context, c *Config) error {
 // protectWALVolume keeps a failed repository from filling the primary's volume.
 func (a *archiver) protectWALVolume(ctx context.Context, c *Config) {
 	volume := diskspace.WAL(c.DataDir)
-	if _, short := volume.WALLimit(); !short || backupRole(a.node.Status()) != "primary" {
+	if _, short := volume.WALLimit(); !short || c.sharesStorage() || backupRole(a.node.Status()) != "primary" {
 		return
 	}
 	account, _ := c.host().account() // the engine has already found it

@@ -163,6 +163,7 @@ func (a *openArchive) needs(ctx context.Context) (n backuprepo.Needs, err error)
 	switch {
 	case err != nil || len(fields) < 3:
 		return n, fmt.Errorf("cannot query the server's archive parameters: %w", cmp.Or(err, io.ErrUnexpectedEOF))
+	case a.setup.Storage != nil: // the manager archives
 	case fields[1] == off:
 		return n, errArchivingOff
 	case fields[2] != a.setup.Parameters()["archive_command"]:
@@ -202,7 +203,11 @@ func (a *openArchive) backUp(ctx context.Context, out io.Writer, full bool, note
 		if err != nil {
 			return "", inRepository(a.setup, err)
 		}
-		return a.findNewBackup(ctx)
+		place, err := a.findNewBackup(ctx)
+		if err == nil && a.setup.Storage != nil { // as the server does for other backups, wait for the archive
+			_, err = a.shipWAL(ctx, backuprepo.Shipment{})
+		}
+		return place, err
 	})
 }
 

@@ -108,7 +108,7 @@ func (u repositoryUpkeep) run(life context.Context) {
 		if duty.primary {
 			source := &localPointSource{config: u.config, system: duty.system}
 			watch := &pointWatch{source: source, node: u.node, clockAgrees: func() bool { return u.clock().MaySchedule() }}
-			watch.costlySwitch = u.config().Engine == OpenGauss
+			watch.costlySwitch = u.config().Engine == OpenGauss && !u.config().sharesStorage()
 			worker.Go(func() { watch.run(ctx) })
 		}
 		worker.Go(func() {

@@ -219,6 +219,8 @@ type localPointSource struct {
 	config func() *Config
 	system string // the cluster's database
 	seen   backuprepo.Listings
+	// shipped is true if the last check has archived the WAL of shared storage.
+	shipped bool
 }
 
 // The sample queries return archive_mode, archive_timeout, [backuprepo.Sample].Commits, the segment size, the position and its
@@ -233,7 +235,9 @@ const (
 
 func (l *localPointSource) sample(ctx context.Context) (s backuprepo.Sample, timeout time.Duration, err error) {
 	c, query := l.config(), postgresSample
-	if c.Engine == OpenGauss {
+	if c.sharesStorage() {
+		return l.samplePool(ctx)
+	} else if c.Engine == OpenGauss {
 		query = gaussSample
 	}
 	s.At = time.Now()
@@ -289,6 +293,9 @@ func (l *localPointSource) reach(ctx context.Context, cluster ha.Backups) (backu
 	}
 	if !a.IsOwnedBy(a.setup.Member) { // its segments may have the names of this server's
 		return backuprepo.Reach{}, a.notOwned()
+	}
+	if a.setup.Storage != nil {
+		return l.reachPool(ctx, a)
 	}
 	reach, err := a.setup.Tool().Reach(ctx, a.Archive, &l.seen)
 	return reach, inRepository(a.setup, err)

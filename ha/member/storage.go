@@ -53,7 +53,8 @@ func (c *Config) storageWarnings() []*Problem {
 // sharedEngine adapts the engine for shared storage to [Engine].
 type sharedEngine struct {
 	*opengauss.SharedEngine
-	cfg opengauss.SharedConfig
+	cfg      opengauss.SharedConfig
+	database *poolDatabase // nil if the release has no backups
 }
 
 // sharedConfig extends the engine's configuration for shared storage.

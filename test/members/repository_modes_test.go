@@ -9,8 +9,10 @@ import (
 	"encoding/json"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -168,4 +170,66 @@ func TestRealDCFRepository(t *testing.T) {
 	b.hasExactly(want, leader)
 	b.startWriter("last")
 	b.writer.Verify("the restore in place")
+}
+
+// TestRealPoolRepository loses the primary during a backup, and takes another one on its successor. It then restores a
+// new pool to a second.
+func TestRealPoolRepository(t *testing.T) {
+	p := newPool(t)
+	if p == nil {
+		return
+	}
+	b := &backedUp{site: p.site, db: untidy.Gauss{Database: "orders", SharedStorage: true, OneDatabase: true}}
+	p.Timeout = 8 * time.Minute // a restore writes several GiB
+	blank := p.base + ".blank" // what "gausskit init" creates
+	p.Cleanup(func() { p.Must(os.RemoveAll(blank)) })
+	p.MustRun(exec.Command("cp", "-aT", p.base, blank))
+	p.Start(p.Hosts...)
+	first := p.healthy()
+	p.createApplication(first)
+	b.startWriter("t")
+	p.Must(b.db.Create(p.SQL(first)))
+	p.appendKeys(p.repositoryKeys())
+	p.Signal(syscall.SIGHUP, p.Hosts...)
+	b.ownBackups(first)
+	p.Must(b.db.Change(p.SQL(first), 1))
+
+	interrupted := p.Spawn(p.Command(first, "backup"), p.Path("interrupted.log"))
+	p.Until("the start of the backup", func() bool {
+		_, err := os.Stat(first.Data + "/backup_label")
+		return err == nil || !interrupted.IsRunning()
+	})
+	p.cutPower(first)
+	b.writer.Verify("the loss of the primary's host")
+	second := p.sharedPrimary(first, 0)
+	p.boot(first)
+	p.sharedPrimary(first, 1)
+	p.Must(b.db.Change(p.SQL(second), 2))
+	p.Expect(second, 0, "backed up", "backup")
+	p.Note("the backups are %+v", b.ownBackups(second))
+	want := b.chooseSecond(second, 3)
+	p.Expect(second, 3, "empty volume groups", "restore", "--to", want.target(), "--yes")
+	p.PowerOff(p.Hosts...)
+	p.Must(os.RemoveAll(p.base + "/volumes"))
+	if out, code := p.Gausskit(first, "backup", "verify"); code != 0 || !strings.Contains(out, "found no damage") {
+		t.Errorf("the verification exits with %d, want 0:\n%s\n%s", code, out, p.ReadFile(first.Data+".run/backup-verify.log"))
+	}
+
+	p.store.Stop()
+	p.Must(os.RemoveAll(p.base))
+	p.Must(os.Rename(blank, p.base))
+	p.Must(os.RemoveAll(p.Path("etcd")))
+	p.Must(p.store.Restart(p.Context()))
+	p.Note("only the repository is left")
+	p.appendKeys("setup: {restore: {time: '" + want.target() + "'}}\n")
+	p.Boot(p.Hosts...)
+	p.openAdmin(first)
+	p.sharedPrimary(nil, 1)
+	b.hasExactly(want, p.Hosts...)
+	b.startWriter("later")
+	b.writer.Verify("the restore")
+	p.Until("the archive of the restored database", func() bool {
+		archives, _ := filepath.Glob(p.Path("share/orders/wal/*-*")) // the pattern is valid
+		return len(archives) == 1
+	})
 }

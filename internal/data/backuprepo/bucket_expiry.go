@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/data/restore"
 )
 
 // retained returns the backups that stay if a number of full ones are kept. Like gs_probackup, it counts by date.
@@ -64,10 +63,7 @@ func (g gaussBucket) Expire(ctx context.Context, archive string, fulls int) erro
 		}
 	}
 	first := slices.MinFunc(kept, func(x, y Backup) int { return cmp.Compare(x.StartLSN, y.StartLSN) })
-	if g.Termless { // on shared storage, the server reads segments of 1 GiB
-		first.StartLSN -= first.StartLSN % (1 << 30)
-	}
-	needed := restore.SegmentAt(0, first.StartLSN, gaussSegmentSize)
+	needed := g.firstNeeded(first)
 	var expired []string
 	for object := range wal {
 		if isBefore(archivedName(object), needed) {

@@ -30,7 +30,8 @@ type Archive struct {
 	// Owners has the addresses of the members that may change the archive. It is empty until a primary has recorded them.
 	Owners []string
 
-	walID string // pgBackRest's directory for the WAL of the database
+	walID       string // pgBackRest's directory for the WAL of the database
+	lastSegment string // set by [Tool.ReadWAL]
 }
 
 // Backup is a backup that its tool has finished.
@@ -177,13 +178,16 @@ func (a Archive) segmentSize() ha.LSN {
 func (a *Archive) trace(files map[string]time.Time, history []pgformat.Branch) {
 	size := a.segmentSize()
 	w := walPath{size, lastTimeline(files), history}
-	newest := ""
+	newest, tails := "", map[string]time.Time{}
 	a.Written = a.Latest().End
 	for name, at := range files {
 		if restore.IsSegment(name) {
 			newest, a.Written = max(newest, name), later(a.Written, at)
+		} else if piece, _, _ := strings.Cut(name, "."); strings.HasSuffix(name, restore.TailSuffix) {
+			tails[piece], a.Written = later(tails[piece], at), later(a.Written, at)
 		}
 	}
+	a.lastSegment = newest
 	var end ha.LSN // the first missing segment after the previous backup
 	var until time.Time
 	for i := range a.Backups {
@@ -197,6 +201,7 @@ func (a *Archive) trace(files map[string]time.Time, history []pgformat.Branch) {
 				until = files[w.nameAt(end)]
 			}
 			until = later(until, files[w.nameAt(end)+".partial"]) // a restore reads the end of a timeline too
+			until = later(until, tails[w.nameAt(end)])
 		}
 		b.Until, b.Gap = later(b.End, until), w.nameAt(end) < newest
 	}

@@ -32,7 +32,7 @@ func (p probackup) path(parts ...string) string {
 }
 
 func (p probackup) command(name, archive string, args ...string) command.Cmd {
-	return command.Cmd{Path: p.Program, Args: append([]string{name, "-B", p.path(), "--instance=" + archive}, args...)}
+	return command.Cmd{Path: p.Program, Args: slices.Concat([]string{name, "-B", p.path(), "--instance=" + archive}, p.storageOptions(name), args)}
 }
 
 // archiveScript stores a segment, and fails until the archive exists. openGauss has no timelines, so after a failover
@@ -54,6 +54,7 @@ if ` + onPrimary + ` && [ ! -e "$terms/$term" ]; then
 fi
 gzip -1n <"$1" >"$part"
 sync "$part"
+case $2 in *` + restore.TailSuffix + `) mv -f "$part" "$file"; sync "$home/wal/$archive"; return; esac # a longer one replaces it
 ln "$part" "$file" 2>/dev/null || [ -e "$file" ] || mv -n "$part" "$file" # not every file system has links
 if [ -e "$part" ] && ! cmp -s "$part" "$file" && ! gzip -dc "$file" | cmp -s - "$1"; then
 	mkdir -p "$home/replaced"
@@ -90,7 +91,7 @@ cd backups
 find . -maxdepth 3 -size +0 \( -name pg_probackup.conf -o -name backup.control \) -exec grep -H '' {} +
 for map in ./*/*/database/tablespace_map; do
 	{ cat "$map" 2>/dev/null || [ ! -e "$map" ] || echo "0 (unreadable tablespace_map)"; } | while read -r oid location; do
-		case $location in */pg_location/*) [ ! -d "${map%/*}/pg_location/${location##*/pg_location/}" ] || continue; esac
+		case $location in +*) continue ;; */pg_location/*) [ ! -d "${map%/*}/pg_location/${location##*/pg_location/}" ] || continue; esac
 		printf '%s\n' "${map%/database/*}/tablespace_map:` + outerKey + `$oid = $location"
 	done
 done`
@@ -162,6 +163,9 @@ func parseControls(text string) Catalog {
 		size, _ := strconv.ParseInt(c["pgdata-bytes"], 10, 64) // optional
 		from, _ := ha.ParseLSN(c["start-lsn"])                 // without it, nothing is recycled and no WAL expires
 		stored, _ := strconv.ParseInt(c[storedKey], 10, 64)    // only in a bucket
+		if c["storage-type"] == "DSS" {                        // pgdata-bytes omits the volumes
+			size, _ = strconv.ParseInt(c["uncompressed-bytes"], 10, 64)
+		}
 		a := archives[id[0]]
 		a.Backups = append(a.Backups, Backup{Label: id[1], Full: c["backup-mode"] == "FULL", Size: size, Note: parseNote(c["note"]),
 			Omitted: omittedBy(c), external: c["external-dirs"], StartLSN: from, parent: c["parent-backup-id"], stored: stored,
@@ -270,8 +274,17 @@ func (p probackup) takeComplete(ctx context.Context, archive, mode string, note 
 
 func (p probackup) Expire(ctx context.Context, archive string, fulls int) error {
 	keep := fmt.Sprint("--retention-redundancy=", fulls)
-	for _, args := range [][]string{{"--status=ERROR"}, {"--delete-expired", "--delete-wal", keep}} {
+	expire := []string{"--delete-expired", keep}
+	if p.Storage == nil {
+		expire = append(expire, "--delete-wal")
+	}
+	for _, args := range [][]string{{"--status=ERROR"}, expire} {
 		if _, err := p.run(ctx, longTimeout, p.command("delete", archive, args...)); err != nil {
+			return err
+		}
+	}
+	if p.Storage != nil {
+		if err := p.expirePieces(ctx, archive); err != nil {
 			return err
 		}
 	}

@@ -80,7 +80,7 @@ func (p probackup) takeInventory(ctx context.Context, warnings io.Writer) (v inv
 		return v, fmt.Errorf("cannot list the tablespaces: %w", err)
 	}
 	for _, row := range tablespaces {
-		t, err := findTablespace(p.DataDir, row[0], row[1])
+		t, err := p.locateTablespace(row[0], row[1])
 		if err != nil {
 			return v, fmt.Errorf("cannot back up the tablespace with OID %s: %w", row[0], err)
 		}
@@ -90,6 +90,7 @@ func (p probackup) takeInventory(ctx context.Context, warnings io.Writer) (v inv
 	if err != nil {
 		return v, fmt.Errorf("cannot list the databases: %w", err)
 	}
+	filesQuery, always := p.fileLayout()
 	for _, row := range databases {
 		name, err := hex.DecodeString(row[3])
 		if err != nil {
@@ -98,13 +99,13 @@ func (p probackup) takeInventory(ctx context.Context, warnings io.Writer) (v inv
 		db := gaussDatabase{oid: row[0], home: row[1], name: string(name)}
 		var relations [][]string
 		if acceptsConnections := row[2] == "1"; acceptsConnections {
-			relations, err = p.query(ctx, db.name, relationsQuery, 2)
+			relations, err = p.query(ctx, db.name, filesQuery, 2)
 			db.listed = err == nil
 		}
 		if err != nil {
 			fmt.Fprintf(warnings, "warning: cannot list the relations of the database %q, so the backup is not compared with them: %v\n", db.name, err)
 		}
-		db.files = v.paths(db, append(relations, []string{db.home, "PG_VERSION"}))
+		db.files = v.paths(db, append(relations, []string{db.home, always}))
 		v.databases = append(v.databases, db)
 	}
 	return v, context.Cause(ctx)

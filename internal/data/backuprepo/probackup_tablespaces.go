@@ -124,6 +124,9 @@ func restoreScript(tablespaceMap string, external []string) string {
 	targets := map[string]string{} // of the external directories
 	for line := range strings.Lines(tablespaceMap) {
 		oid, location, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
+		if strings.HasPrefix(location, "+") { // on shared storage, it keeps its path in the volume group
+			continue
+		}
 		target := `"$(location ` + quote.Shell(oid) + " " + quote.Shell(location) + `)"`
 		outside := false
 		for _, dir := range external {

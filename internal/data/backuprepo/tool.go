@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/data/dssdb"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/host/command"
@@ -43,6 +44,8 @@ type Setup struct {
 	Superuser       string
 	User            *command.User // of the server; it runs everything that touches the repository
 	Env             []string      // of the server
+
+	Storage *dssdb.Storage // nil unless the database is on shared storage
 }
 
 // Tool runs a backup program on one cluster's part of a repository.
@@ -162,7 +165,7 @@ func (s Setup) Archive() (string, error) {
 // scriptHead begins a script, and sets its variable "archive" to the system identifier.
 func (s Setup) scriptHead() string {
 	return "# gausskit writes this file from backupRepository in the member file.\nset -eu\n" +
-		"archive=$(od -An -N8 -tu8 " + quote.Shell(filepath.Join(s.DataDir, "global", "pg_control")) + ")\narchive=${archive##* }\n" + s.permitFunction()
+		"archive=$(od -An -N8 -tu8 " + quote.Shell(s.controlFile()) + ")\narchive=${archive##* }\n" + s.permitFunction()
 }
 
 // errorFile is the file in the run directory with the output of the last archive command, if that has failed.

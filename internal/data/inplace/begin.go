@@ -173,7 +173,8 @@ func (s *state) obstacle(action Action) error {
 	case s.Phase == Replacing || s.Phase == Starting:
 		return refuse("the cluster's records are being replaced; try again in a moment")
 	case c.Settings.Arbitration == ha.ArbitrationStorage:
-		return refuse("the database on shared storage cannot be set aside, because %s", unsupported.RestoreInPlace)
+		return refuse("the database on shared storage cannot be set aside, because %s; "+
+			"restore to a new pool, as in docs/opengauss/shared-storage.md#back-up-and-restore", unsupported.RestoreInPlace)
 	case c.FollowingRev != 0:
 		return refuse("a standby cluster copies its database from its source; restore that cluster")
 	case c.Pause.Upgrade:

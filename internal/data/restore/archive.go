@@ -126,6 +126,7 @@ func (j *Job) surveyArchive(ctx context.Context) (s survey) {
 		s.segments = append(s.segments, name)
 	}
 	slices.Sort(s.segments)
+	s.exact = s.exact || (j.inPieces && len(s.segments) > 0) // the server's log has no names of pieces
 	return s
 }
 
@@ -145,6 +146,14 @@ func (j *Job) fetchFile(ctx context.Context, name, dir string) (code int, err er
 
 // fetchTo is like fetchFile for a path relative to the data directory, and copies the command's messages.
 func (j *Job) fetchTo(ctx context.Context, name, path string, messages io.Writer) (code int, err error) {
+	if j.inPieces && IsSegment(name) {
+		return j.assemble(ctx, name, path, messages)
+	}
+	return j.runFetch(ctx, name, path, messages)
+}
+
+// runFetch implements fetchTo with one run of the command.
+func (j *Job) runFetch(ctx context.Context, name, path string, messages io.Writer) (code int, err error) {
 	if err := os.RemoveAll(filepath.Join(j.DataDir, path)); err != nil {
 		return 0, err
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/dssdb"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 )
@@ -58,6 +59,9 @@ func (j *Job) walDir() string {
 }
 
 func (j *Job) segmentSize() ha.LSN {
+	if j.storage != nil {
+		return dssdb.SegmentSize
+	}
 	if dir, err := walfile.Open(j.walDir(), j.Format); err == nil && dir.SegmentSize != 0 {
 		return ha.LSN(dir.SegmentSize)
 	}
@@ -90,6 +94,9 @@ func (e *ending) goesOn(ctx context.Context, before survey) (string, error) {
 
 // listed looks for a later segment in a list.
 func (e *ending) listed(s survey) string {
+	if e.job.inPieces {
+		return e.job.laterPiece(s)
+	}
 	for _, name := range slices.Backward(s.segments) {
 		if t := timelineOf(name); name >= e.nextName() && t <= e.lastTimeline {
 			return e.gapBefore(name)

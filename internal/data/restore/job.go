@@ -22,6 +22,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/dssdb"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
@@ -55,6 +56,12 @@ type Job struct {
 	memberDir    string
 	memberBefore lineage
 	archived     string // see Verification.Archived
+
+	// These fields are set only on shared storage.
+	storage   *dssdb.Server
+	inBackup  []string // the files in pg_xlog that came with the backup
+	inPieces  bool     // the archive is a repository's; see PieceSize
+	assembled ha.LSN   // the end of the WAL that was fetched in pieces
 
 	backup     backupInfo    // set by fetch
 	sourceID   ID            // set by fetch; the restore ID of the cluster that was backed up, if it has one
@@ -190,6 +197,9 @@ func (j *Job) fetch(ctx context.Context) (err error) {
 	}, func(*Replay) {})
 	if err != nil {
 		return engine.ExplainConfinement(ctx, output.explain(err))
+	}
+	if err := j.adoptStorage(ctx); err != nil {
+		return err
 	}
 	if err := j.unpack(ctx); err != nil {
 		return err

@@ -91,8 +91,10 @@ func (j *Job) serveWAL(ctx context.Context) (stop func() error, err error) {
 		return func() error { return nil }, nil
 	}
 	s := &walService{Job: j, used: usedTablespaces(j.DataDir)}
-	if err := s.checkTablespaces(ctx, j.walDir(), j.backup.redo); err != nil {
-		return nil, err
+	if j.storage == nil { // shared storage has no absolute locations
+		if err := s.checkTablespaces(ctx, j.walDir(), j.backup.redo); err != nil {
+			return nil, err
+		}
 	}
 	if err := atomicfile.Write(s.path("fetch"), []byte(requestScript), 0o600, j.Account.Owner); err != nil {
 		return nil, err
@@ -147,15 +149,19 @@ func (s *walService) serve(ctx context.Context, requests, replies, log *os.File)
 		return err
 	}
 	defer failures.Close()
+	fetch := s.fetchTo
+	if s.storage != nil {
+		fetch = s.deliver
+	}
 	for lines := bufio.NewScanner(requests); lines.Scan(); {
 		name, path, _ := strings.Cut(lines.Text(), " ")
 		path = filepath.Join("pg_xlog", filepath.Base(path))
-		code, err := s.fetchTo(ctx, name, path, log)
+		code, err := fetch(ctx, name, path, log)
 		switch {
 		case err != nil:
 		case code != 0:
 			_, err = fmt.Fprintln(failures, name, code)
-		case IsSegment(name):
+		case IsSegment(name) && s.storage == nil:
 			err = s.checkSegment(ctx, name, path)
 		}
 		if ctx.Err() != nil {

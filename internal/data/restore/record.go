@@ -8,8 +8,10 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -47,6 +49,11 @@ type backupInfo struct {
 func readControl(dataDir string) (backupInfo, error) {
 	const timeOffset, checkpointOffset = 24, 32
 	control, err := os.ReadFile(filepath.Join(dataDir, "global", "pg_control"))
+	if errors.Is(err, fs.ErrNotExist) {
+		if copied, cerr := os.ReadFile(filepath.Join(dataDir, ControlCopy)); cerr == nil {
+			control, err = copied, nil
+		}
+	}
 	if err != nil {
 		return backupInfo{}, err
 	}

@@ -90,7 +90,11 @@ func (j *Job) confine() error {
 			return fmt.Errorf("the command did not restore the tablespace %s (%s); copy it below $GAUSSKIT_TABLESPACE_DIR, and link to the copy in pg_tblspc", id, dir)
 		}
 	}
-	return filepath.WalkDir(string(j.scratch), func(path string, entry fs.DirEntry, err error) error {
+	restored := string(j.scratch)
+	if j.storage != nil { // its dssserver has links to the installation there
+		restored = j.DataDir
+	}
+	return filepath.WalkDir(restored, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}

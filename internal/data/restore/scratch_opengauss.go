@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
-// scratchGauss is the [scratchKind] of openGauss.
+// scratchGauss is the [scratchKind] of openGauss. It is also the temporary server of a [Pool].
 type scratchGauss struct{ *Job }
 
 // gaussFormatSettings are the parameters on which the files or the WAL of a database can depend.
@@ -36,8 +36,8 @@ func (s scratchGauss) isolatedSettings() map[string]string {
 		"listen_addresses":          " ",
 		"port":                      scratchPort,
 		"unix_socket_directory":     ".",
-		"hba_file":                  s.scratch.path("pg_hba.conf"),
-		"ident_file":                s.scratch.path("pg_ident.conf"),
+		"hba_file":                  filepath.Join(cmp.Or(string(s.scratch), s.DataDir), "pg_hba.conf"),
+		"ident_file":                filepath.Join(cmp.Or(string(s.scratch), s.DataDir), "pg_ident.conf"),
 		"hot_standby":               "off",
 		"lc_messages":               "C",
 		"fsync":                     "off",
@@ -73,6 +73,7 @@ func (s scratchGauss) configure(ctx context.Context, parameters map[string]strin
 		member, _ := strconv.Atoi(parameters[name]) // 0 if not set
 		settings[name] = strconv.Itoa(max(least, saved, member))
 	}
+	s.addStorageSettings(settings)
 	if err := s.writeSettings(path, settings); err != nil {
 		return nil, err
 	}

@@ -37,6 +37,7 @@ type scratchServer struct {
 	*Job
 	kind      scratchKind
 	superuser string
+	began     time.Time // of the check
 }
 
 // scratchKind is what differs between the scratch servers of PostgreSQL and openGauss.
@@ -49,9 +50,9 @@ type scratchKind interface {
 
 func newScratchServer(j *Job, superuser string) *scratchServer {
 	if j.Format == walfile.OpenGauss {
-		return &scratchServer{j, scratchGauss{j}, superuser}
+		return &scratchServer{Job: j, kind: scratchGauss{j}, superuser: superuser}
 	}
-	return &scratchServer{j, scratchPostgres{j}, superuser}
+	return &scratchServer{Job: j, kind: scratchPostgres{j}, superuser: superuser}
 }
 
 // setting returns the output of the server's option -C, which only reads the configuration, or "".
@@ -124,13 +125,14 @@ func (s *scratchServer) replay(ctx context.Context, parameters map[string]string
 // check starts the recovered server, and runs the quick check on it.
 func (s *scratchServer) check(ctx context.Context) (report verify.Report, err error) {
 	s.begin("checking the restored database")
+	s.began = time.Now()
 	checking, finish := context.WithCancel(ctx)
 	defer finish()
 	running, release := s.gently(checking)
 	defer release()
 	checked := false
 	output, exit := s.follow(running, s.kind.server(), func(r *Replay) {
-		if r.Ready && !checked {
+		if r.Ready && !checked && s.accepts(ctx) {
 			report, err = verify.Quick(ctx, s.connect)
 			checked = true
 			finish()
@@ -140,6 +142,18 @@ func (s *scratchServer) check(ctx context.Context) (report verify.Report, err er
 		return report, fmt.Errorf("cannot start the restored database: %w", output.explain(cmp.Or(exit, errors.New("the server exited"))))
 	}
 	return report, err
+}
+
+// accepts reports whether a server that is ready accepts sessions. On shared storage, it must first finish its reform.
+func (s *scratchServer) accepts(ctx context.Context) bool {
+	if s.storage == nil {
+		return true
+	}
+	conn, err := s.connect(ctx, "postgres")
+	if err == nil {
+		_ = conn.Close(ctx) // nothing was sent
+	}
+	return err == nil || time.Since(s.began) > 5*time.Minute // the check then reports the error
 }
 
 // connect implements [verify.Connect].

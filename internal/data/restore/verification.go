@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/dssdb"
 	"github.com/gausskit/gausskit/internal/data/verify"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
@@ -53,6 +54,10 @@ type Verification struct {
 	Archived string
 	// Damage is what the backup tool has reported about the backup. If it is set, the verification fails with it.
 	Damage error
+	// Storage is the member's shared storage, if it has one. The verification only takes its names.
+	Storage *dssdb.Storage
+	// InPieces is true if the archive has the WAL of shared storage in pieces; see [PieceSize].
+	InPieces bool
 }
 
 // Run verifies the backup, records the result, and removes the scratch directory. A verification that
@@ -73,7 +78,7 @@ func (v Verification) Run(ctx context.Context) (result ha.VerifiedBackup, err er
 
 func (v Verification) run(ctx context.Context) (result ha.VerifiedBackup, err error) {
 	j := &Job{Restore: v.Restore, RunDir: v.Records.RunDir, Account: v.Account, Log: zap.NewNop(), Format: v.Format,
-		programs: v.Programs, progress: v.Progress, logName: verifyLog, archived: v.Archived}
+		programs: v.Programs, progress: v.Progress, logName: verifyLog, archived: v.Archived, inPieces: v.InPieces}
 	lock, err := v.lock()
 	if err != nil {
 		return result, err
@@ -181,6 +186,13 @@ func (v Verification) removeScratch(ctx context.Context, j *Job, lock *os.File) 
 var errInconclusive = errors.New("the check of the restored database is incomplete")
 
 func (v Verification) restoreAndCheck(ctx context.Context, j *Job) error {
+	if v.Storage != nil {
+		stop, err := j.startStorage(ctx, v.Storage.StartScratch, dssdb.Options{Dir: string(j.scratch)})
+		if err != nil {
+			return fmt.Errorf("%w: %w", errInconclusive, err)
+		}
+		defer stop()
+	}
 	if err := j.fetch(ctx); err != nil {
 		return err
 	}

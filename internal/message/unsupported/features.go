@@ -102,7 +102,7 @@ func All() []Feature {
 		{With: OpenGauss, Name: "an immediate failover in place of a long crash recovery"},
 		{With: DCF, Keys: []string{"server.copy"}},
 		{With: DCF, Name: "`shadow`, a second site, `expectedOutage`"},
-		{With: SharedStorage, Keys: []string{"server.upgradePrograms", "setup.initOptions", "setup.program", "setup.restore", "replication.otherCluster"}},
-		{With: SharedStorage, Name: "`backupRepository`, `shadow`, `gausskit failover`, `expectedOutage`"},
+		{With: SharedStorage, Keys: []string{"server.upgradePrograms", "setup.initOptions", "setup.program", "replication.otherCluster"}},
+		{With: SharedStorage, Name: "`shadow`, `gausskit failover`, `expectedOutage`"},
 	}
 }

@@ -95,5 +95,6 @@ func shrink(c *respool.Cluster) {
 	c.Params = map[string]string{
 		"shared_buffers": "128MB", "bulk_write_ring_size": "16MB", "cstore_buffers": "16MB", "max_connections": "60", "max_process_memory": "3GB",
 		"ss_interconnect_channel_count": "2", "ss_work_thread_count": "16", "ss_recv_msg_pool_size": "32MB",
+		"wal_file_init_num": "0", "wal_keep_segments": "2", "checkpoint_segments": "1", // a segment has 1 GiB, and each backup uses two
 	}
 }

@@ -1,0 +1,124 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package dssdb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gausskit/gausskit/dms"
+	"github.com/gausskit/gausskit/dss"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
+)
+
+// scratchSize is the size of a scratch volume. Its file is sparse, and the caller watches the free space.
+const scratchSize = 8 << 40
+
+// StartScratch starts a server on empty volumes in [Options].Dir. Its groups have the same names as those of the
+// storage, because the links of tablespaces and the WAL contain those names.
+func (s *Storage) StartScratch(ctx context.Context, o Options) (*Server, error) {
+	ports, err := freeAddresses(3)
+	if err != nil {
+		return nil, err
+	}
+	key, err := s.freeKey()
+	if err != nil {
+		return nil, err
+	}
+	home, owner := filepath.Join(o.Dir, "dss"), o.Account.Owner
+	scratch := &Storage{Home: home, Data: s.Data, WAL: s.WAL, settings: map[string]string{
+		dms.ParamEnableDSS: "on", dms.ParamEnableDMS: "on", dms.ParamInstanceID: "0", dms.ParamDataVG: s.Data, dms.ParamXLogVG: s.WAL,
+		dms.ParamSocket: "UDS:" + home + "/.dss_unix_d_socket",
+		// The second instance never runs. Without it, the server reserves no process for its receiving threads (proc.h).
+		dms.ParamURL:                    "0:" + ports[1] + ",1:" + ports[2],
+		"ss_interconnect_channel_count": "2", "ss_work_thread_count": "16", "ss_recv_msg_pool_size": "32MB",
+	}}
+	volumes := ""
+	groups := slices.Compact([]string{strings.TrimPrefix(s.Data, "+"), strings.TrimPrefix(s.WAL, "+")})
+	for _, group := range groups {
+		volumes += group + ":" + filepath.Join(home, group+".volume") + "\n"
+	}
+	inst := fmt.Sprintf("INST_ID=0\nDSS_NODES_LIST=0:%s\nLSNR_PATH=%s\nSTORAGE_MODE=DISK\n_DISK_LOCK_FILE_PATH=%[2]s\n_SHM_KEY=%d\nDSS_CM_SO_NAME=libclient.so\n",
+		ports[0], home, key)
+	for _, dir := range []string{home, filepath.Join(home, "cfg"), filepath.Join(home, "log")} {
+		if err := engine.MakeDir(dir, owner); err != nil {
+			return nil, err
+		}
+	}
+	for file, text := range map[string]string{dss.InstPath(home): inst, dss.VGsPath(home): volumes} {
+		if err := atomicfile.Write(file, []byte(text), 0o600, owner); err != nil {
+			return nil, err
+		}
+	}
+	for _, group := range groups {
+		if err := (&Server{Storage: scratch, Options: o}).createGroup(ctx, group); err != nil {
+			return nil, fmt.Errorf("cannot create the scratch volume group %s: %w", group, err)
+		}
+	}
+	return scratch.Start(ctx, o)
+}
+
+func (s *Server) createGroup(ctx context.Context, group string) error {
+	file := filepath.Join(s.Home, group+".volume")
+	if err := atomicfile.Write(file, nil, 0o600, s.Account.Owner); err != nil {
+		return err
+	}
+	if err := os.Truncate(file, scratchSize); err != nil {
+		return err
+	}
+	return s.client().CreateGroup(ctx, group, file, 0)
+}
+
+// freeAddresses returns unused addresses on the loopback interface.
+func freeAddresses(n int) (addresses []string, err error) {
+	for range n {
+		l, err := net.Listen("tcp4", "127.0.0.1:0")
+		if err != nil {
+			return nil, err
+		}
+		defer l.Close()
+		addresses = append(addresses, l.Addr().String())
+	}
+	return addresses, nil
+}
+
+// freeKey returns a value for _SHM_KEY that neither the storage's dssserver nor a running one has. A dssserver would
+// otherwise replace the shared memory of the other. The value is the highest byte of a segment's key (dss_instance.c).
+func (s *Storage) freeKey() (int, error) {
+	const keys = 64
+	inst, err := dss.OpenInst(dss.InstPath(s.Home))
+	if err != nil {
+		return 0, err
+	}
+	used := map[int]bool{1: true} // the default
+	if own, set := inst.Get("_SHM_KEY"); set {
+		n, _ := strconv.Atoi(own.Value) // dssserver rejects an invalid one
+		used[n] = true
+	}
+	segments, err := os.ReadFile("/proc/sysvipc/shm")
+	if err != nil {
+		return 0, err
+	}
+	for line := range strings.Lines(string(segments)) {
+		var key int64
+		if _, err := fmt.Sscan(line, &key); err == nil { // the first line is a header
+			used[int(uint32(key)>>24)] = true
+		}
+	}
+	for _, n := range rand.Perm(keys) {
+		if !used[n+1] {
+			return n + 1, nil
+		}
+	}
+	return 0, errors.New("every value of _SHM_KEY is in use on this host")
+}
