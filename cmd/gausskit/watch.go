@@ -291,12 +291,12 @@ func alarmChanges(old, now *ha.ClusterStatus) []string {
 	var out []string
 	if old != nil {
 		before = old.ActiveAlarms()
-		switch {
-		case old.Pause == nil && now.Pause != nil:
-			out = append(out, fmt.Sprintf("paused by %s: %s", now.Pause.By, now.Pause.Reason))
-		case old.Pause != nil && now.Pause == nil:
-			out = append(out, "the cluster is no longer paused")
-		}
+	}
+	switch wasPaused := old != nil && old.Pause != nil; {
+	case !wasPaused && now.Pause != nil:
+		out = append(out, fmt.Sprintf("paused by %s: %s", now.Pause.By, now.Pause.Reason))
+	case wasPaused && now.Pause == nil:
+		out = append(out, "the cluster is no longer paused")
 	}
 	after := now.ActiveAlarms()
 	for _, a := range after {
