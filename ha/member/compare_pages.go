@@ -66,8 +66,8 @@ func (m *Member) comparePages(ctx context.Context, store dcs.Store) (*pageDamage
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	c := m.Config()
-	if o, err := m.engine.Observe(ctx); err != nil || !o.Streaming || c.Engine == OpenGauss {
-		return nil, nil // only a streaming PostgreSQL standby has pages to compare
+	if o, err := m.engine.Observe(ctx); err != nil || !o.Streaming || c.sharesStorage() {
+		return nil, nil // only a streaming standby has pages to compare
 	}
 	admin := ha.NewAdmin(store, c.Cluster, string(c.Name))
 	status, err := admin.Status(ctx)

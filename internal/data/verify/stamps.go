@@ -45,11 +45,13 @@ func (s stamp) precedes(other stamp) bool {
 	return s.block == other.block && s.lsn < other.lsn && s.rows != other.rows
 }
 
-// rowsDigest hashes the transaction IDs of a valid heap page. It returns 0 if the page has no rows.
-func (p page) rowsDigest() uint64 {
+// rowsDigest hashes the transaction IDs of a valid heap page, whose header has the given size. It returns 0 if the page
+// has no rows.
+func (p page) rowsDigest(header int) uint64 {
 	h, empty := fnv.New64a(), true
-	for i := range p.items() {
-		if offset, _, normal := p.item(i); normal {
+	skipped := (header - pageHeaderSize) / 4
+	for i := range p.items() - skipped {
+		if offset, _, normal := p.item(skipped + i); normal && offset+8 <= len(p) {
 			_, _ = h.Write(append([]byte{byte(i), byte(i >> 8)}, p[offset:offset+8]...)) // cannot fail
 			empty = false
 		}
@@ -86,13 +88,33 @@ func (s *session) stampsOf(ctx context.Context, file string, spans []span) []sta
 			if err != nil || len(data) < len(buffer) {
 				return stamps
 			}
-			p := page(data)
-			if defect, _ := p.defect(block, s.checksums, true); defect == "" && !p.isNew() {
-				stamps = append(stamps, stamp{uint64(block), p.lsn(), p.rowsDigest()})
+			if st, valid := s.stampOf(page(data), block); valid {
+				stamps = append(stamps, st)
 			}
 		}
 	}
 	return stamps
+}
+
+func (s *session) stampOf(p page, block int64) (_ stamp, valid bool) {
+	header := pageHeaderSize
+	if s.gauss {
+		header, valid = gaussHeapHeaderSize, p.isGaussHeap(block)
+	} else {
+		defect, _ := p.defect(block, s.checksums, true)
+		valid = defect == "" && !p.isNew()
+	}
+	if !valid {
+		return stamp{}, false
+	}
+	return stamp{uint64(block), p.lsn(), p.rowsDigest(header)}, true
+}
+
+// prepareSampling lets the session read the pages on disk.
+func (s *session) prepareSampling(ctx context.Context) {
+	if s.findDataDir(ctx); s.gauss {
+		s.findGaussDir(ctx)
+	}
 }
 
 // sampleWait is how long a standby may take to stream and to catch up, as after a start of the primary.
@@ -101,7 +123,11 @@ const sampleWait = 5 * time.Second
 // streamedTimeline returns the timeline that a standby streams, or 0. On any other branch of the WAL, positions
 // mean nothing.
 func (s *session) streamedTimeline(ctx context.Context) int64 {
-	v, err := s.queryRow(ctx, "SELECT max(received_tli) FROM pg_stat_wal_receiver WHERE status = 'streaming'")
+	query := "SELECT max(received_tli) FROM pg_stat_wal_receiver WHERE status = 'streaming'"
+	if s.gauss { // the upstream admits only a standby whose WAL is a prefix of its own
+		query = "SELECT count(*) FROM pg_stat_get_stream_replications() WHERE db_state IN ('Normal', 'Catchup') AND pg_is_in_recovery()"
+	}
+	v, err := s.queryRow(ctx, "%s", query)
 	if err != nil {
 		return 0
 	}
@@ -110,7 +136,7 @@ func (s *session) streamedTimeline(ctx context.Context) int64 {
 
 // takesSamples reports whether the server can take part in the search for outdated pages.
 func (s *session) takesSamples(ctx context.Context) bool {
-	return !s.gauss && poll(ctx, sampleWait, func() (string, error) {
+	return !s.shared && poll(ctx, sampleWait, func() (string, error) {
 		if s.standby && s.streamedTimeline(ctx) == 0 {
 			return "the server does not stream", nil
 		}
@@ -127,26 +153,29 @@ func (w *worker) sampleTables(ctx context.Context, q request, a *reply) {
 	if err != nil || len(entries) == 0 || s.standby {
 		return
 	}
-	v, err := s.queryRow(ctx, `SELECT redo_lsn - '0/0', ('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::bigint,
-  ceil(extract(epoch FROM pg_postmaster_start_time())) FROM pg_control_checkpoint()`)
+	checkpoint, lookup := s.lastCheckpoint, s.lookupAll
+	if s.gauss {
+		checkpoint, lookup = s.gaussCheckpoint, s.gaussTableFiles
+	}
+	sample, err := checkpoint(ctx)
 	if err != nil {
 		return
 	}
-	s.findDataDir(ctx)
-	sample := &pageSample{Redo: wal.LSN(v.int(0)), Timeline: v.int(1), Started: v.int(2)}
-	relations, err := s.lookupAll(ctx, entries)
+	s.prepareSampling(ctx)
+	relations, err := lookup(ctx, entries)
 	if err != nil {
 		return
 	}
 	a.LastOID = entries[len(entries)-1].OID
-	for _, r := range relations {
+	for i, r := range relations {
 		if !r.hasRows() || r.isSequence() || r.Unlogged || !r.isSelected(q.Tables) {
 			continue
 		}
 		f := sampledFile{Table: r.Table, Path: r.path, Blocks: r.blocks}
 		f.Digest = digestOf(s.readStamps(ctx, f))
 		sample.Files = append(sample.Files, f)
-		if len(sample.Files) == batchItems {
+		hasMoreFiles := i+1 < len(relations) && relations[i+1].OID == r.OID // the partitions of an openGauss table
+		if len(sample.Files) >= batchItems && (!hasMoreFiles || len(sample.Files) == 4*batchItems) {
 			a.LastOID = r.OID
 			break
 		}
@@ -156,6 +185,16 @@ func (w *worker) sampleTables(ctx context.Context, q request, a *reply) {
 	}
 }
 
+// lastCheckpoint returns a sample without files.
+func (s *session) lastCheckpoint(ctx context.Context) (*pageSample, error) {
+	v, err := s.queryRow(ctx, `SELECT redo_lsn - '0/0', ('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::bigint,
+  ceil(extract(epoch FROM pg_postmaster_start_time())) FROM pg_control_checkpoint()`)
+	if err != nil {
+		return nil, err
+	}
+	return &pageSample{Redo: wal.LSN(v.int(0)), Timeline: v.int(1), Started: v.int(2)}, nil
+}
+
 // compareStamps runs opStamps or opOlder.
 func (w *worker) compareStamps(ctx context.Context, q request, a *reply) error {
 	s, err := w.anySession(ctx)
@@ -163,7 +202,7 @@ func (w *worker) compareStamps(ctx context.Context, q request, a *reply) error {
 		return err
 	}
 	defer s.close()
-	s.findDataDir(ctx)
+	s.prepareSampling(ctx)
 	switch {
 	case q.Op == opStamps && s.streamedTimeline(ctx) == q.Sample.Timeline:
 		w.flushed.Do(func() { s.flushSinceStart(ctx, q.Sample) })
