@@ -184,6 +184,9 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 	if err := (exclusive.Dirs{Data: co.cfg.DataDir}).AfterBuild(); err != nil {
 		return uncertain(err)
 	}
+	if err := co.checkBuildIsReplayable(ctx); err != nil {
+		return uncertain(err)
+	}
 	op := datacheck.Rewind
 	if full {
 		op = datacheck.Copy

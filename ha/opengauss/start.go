@@ -183,6 +183,9 @@ func (la *launcher) launch(ctx context.Context, d duty, mode ha.StartMode) error
 	role := ha.RolePrimary
 	if mode == ha.StartStandby {
 		la.keepUnarchived(ctx)
+		if err := la.noteRepeatedMove(ctx); err != nil {
+			return err
+		}
 		if role = d.as; role == ha.RoleUnknown {
 			role = la.roles.roleBehind(ctx, d.upstream)
 		}

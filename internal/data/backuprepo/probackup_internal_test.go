@@ -139,3 +139,12 @@ func TestRestoreWritesOnlyToAnEmptyLocation(t *testing.T) {
 		t.Errorf("the verification ran %q, %v, want %q", got, err, fmt.Sprintf(format, "/scratch/7"))
 	}
 }
+
+func TestInventoryFindsAMovedDatabase(t *testing.T) {
+	v := inventory{databases: []gaussDatabase{{oid: "1", name: "dropped", home: "1663"}, {oid: "2", name: "orders", home: "1663"}}}
+	for home, want := range map[string]string{"1663": "", "16400": "orders"} {
+		if got := v.moved([][]string{{"2", home}, {"3", "16400"}}); got != want {
+			t.Errorf("moved() = %q with orders in the tablespace %s, want %q", got, home, want)
+		}
+	}
+}

@@ -170,6 +170,13 @@ func (p probackup) checkComplete(ctx context.Context, archive string, b Backup, 
 	if b.Omitted != "" {
 		return errors.New("it lacks the tablespace in " + b.Omitted)
 	}
+	databases, err := p.query(ctx, "postgres", databasesQuery, 4)
+	if err != nil {
+		return fmt.Errorf("cannot list the databases: %w", err)
+	}
+	if name := before.moved(databases); name != "" {
+		return fmt.Errorf("the database %q was moved to another tablespace meanwhile, and a restore would lose it", name)
+	}
 	list, err := p.shell(ctx, shortTimeout, `cat "$1"`, p.path("backups", archive, b.Label, "backup_content.control"))
 	if err != nil {
 		return err
@@ -198,6 +205,20 @@ func (p probackup) checkComplete(ctx context.Context, archive string, b Backup, 
 	}
 	return fmt.Errorf("it lacks %d of the files that the catalogs list, such as %s; if the server lacks them too, gausskit verify names the relations",
 		len(missing), slices.Min(missing))
+}
+
+// moved returns the name of a database that has another tablespace in a later result of databasesQuery, or "".
+func (v inventory) moved(later [][]string) string {
+	homes := map[string]string{}
+	for _, row := range later {
+		homes[row[0]] = row[1]
+	}
+	for _, db := range v.databases {
+		if home, exists := homes[db.oid]; exists && home != db.home {
+			return db.name
+		}
+	}
+	return ""
 }
 
 // unlisted reports whether a database exists, but its relations are unknown.

@@ -26,9 +26,12 @@ import (
 // suspectFile is the file in the run directory that reports such a backup. Its first line is the restore ID.
 const suspectFile = "restore-suspect.txt"
 
+// canScanCopies is false without a backup label, and on shared storage, where the WAL is not in files.
+func (j *Job) canScanCopies() bool { return j.backup.timeline != 0 && j.storage == nil }
+
 // scanCopies continues a scan with the WAL of the backup's timeline in a directory.
 func (j *Job) scanCopies(ctx context.Context, scan *walfile.CopyScan, path string) error {
-	if j.Format != walfile.PostgreSQL || j.backup.timeline == 0 {
+	if !j.canScanCopies() {
 		return nil
 	}
 	dir, err := walfile.Open(path, j.Format)
@@ -69,7 +72,7 @@ func (j *Job) scanArchivedCopies(ctx context.Context, scan *walfile.CopyScan, to
 // checkFileCopies completes a scan of the WAL inside the backup, and reports the unsafe copies before the backup's
 // end. They fail a verification. A restore only raises an alarm, because there may be no other backup.
 func (j *Job) checkFileCopies(ctx context.Context, scan *walfile.CopyScan, r *Replay) error {
-	if j.Format != walfile.PostgreSQL || j.backup.timeline == 0 {
+	if !j.canScanCopies() {
 		return nil
 	}
 	if scan.End < r.consistent {

@@ -46,6 +46,9 @@ func (f Format) describe(rec *record, header, body []byte, magic uint16) {
 		rec.dropsDatabase = dropsDatabase(manager, info, magic)
 	}
 	data := f.mainData(body)
+	if f == OpenGauss && manager == managerDatabase {
+		describeMove(rec, info, data)
+	}
 	if f == OpenGauss && manager == managerXact && info&0x70 == infoCommitPrepared {
 		data = data[min(8, len(data)):] // xl_xact_commit_prepared begins with the transaction ID
 	}

@@ -13,7 +13,8 @@ import (
 
 // PostgreSQL logs ALTER DATABASE SET TABLESPACE, and CREATE DATABASE with the strategy FILE_COPY, as the names
 // of two directories. The replay replaces one with a copy of the other (dbase_redo in dbcommands.c), so its
-// result is wrong if the source is already in a later state.
+// result is wrong if the source is already in a later state. openGauss does the same, but creates a database only from
+// template0, which does not change.
 
 // FirstFileCopy returns the end of the first such record after a position, or 0. It returns an error only if
 // ctx is done.
@@ -97,6 +98,18 @@ func (s *CopyScan) Unsafe(end wal.LSN) (databases []uint32) {
 	}
 	slices.Sort(databases)
 	return databases
+}
+
+// describeMove completes an openGauss record that moves or drops a database (dbcommands.h).
+func describeMove(rec *record, info byte, data []byte) {
+	const infoCreate, infoDrop = 0x00, 0x10
+	switch {
+	case info == infoDrop && len(data) >= 4:
+		rec.database, rec.dropsDatabase = binary.NativeEndian.Uint32(data), true
+	case info == infoCreate && len(data) >= 12 && slices.Equal(data[:4], data[8:12]):
+		rec.database = binary.NativeEndian.Uint32(data)
+		rec.copiedFrom = rec.database
+	}
 }
 
 // magic15 is the magic number of the pages of PostgreSQL 15, which changed several records.

@@ -80,3 +80,27 @@ func TestCopyScanStopsAtAGap(t *testing.T) {
 		t.Errorf("the scan ended at %v, want %v", scan.End, want)
 	}
 }
+
+func TestOnlyAMoveCountsOnOpenGauss(t *testing.T) {
+	b := waltest.New(walfile.OpenGauss)
+	scan := walfile.CopyScan{End: b.Commit(10)}
+	start := scan.End
+	b.CopyDatabase(6, 5)
+	moved := b.CopyDatabase(7, 7)
+	b.DropDatabase(7)
+	b.CopyDatabase(8, 8)
+	b.DropDatabase(8)
+	b.DropDatabase(8)
+	path := t.TempDir()
+	b.Write(t, path)
+	dir, err := walfile.Open(path, walfile.OpenGauss)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if at, err := dir.Log(1, nil).FirstFileCopy(t.Context(), start); at != moved || err != nil {
+		t.Errorf("FirstFileCopy() = %v, %v, want %v", at, err, moved)
+	}
+	if err := scan.Read(t.Context(), dir.Log(1, nil)); err != nil || !slices.Equal(scan.Unsafe(scan.End), []uint32{7}) {
+		t.Errorf("got the unsafe databases %v, %v, want 7", scan.Unsafe(scan.End), err)
+	}
+}

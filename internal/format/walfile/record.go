@@ -73,7 +73,7 @@ type record struct {
 	checksum uint32
 	shutdown bool      // the record is a shutdown checkpoint
 	time     time.Time // see [Format.timeOf]
-	// database and copiedFrom are set for PostgreSQL; see databasesOf.
+	// See databasesOf and describeMove.
 	database, copiedFrom uint32
 	dropsDatabase        bool
 	// tablespace is the body of a record that creates a tablespace in an absolute location.
