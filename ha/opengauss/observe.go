@@ -97,6 +97,7 @@ func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 	if last := (ha.Observation{}); srv.PID != 0 && mo.seen.recall(srv.PID, &last) {
 		o.Timeline = max(o.Timeline, last.Timeline)
 	}
+	mo.seen.recallRecoveryTime(&o)
 	o.Silent = mo.stream.Silence()
 	o.Problem, o.Unserved = strings.Join(problems, "; "), state == ha.DataPresent && mo.control.unserved(ctx)
 	return o, nil

@@ -45,3 +45,14 @@ func (mo *monitor) addRecoveryTime(ctx context.Context, pid int, o *ha.Observati
 	o.RecoveryTime = r.meter.Time()
 	o.Warnings = o.Warnings.With(readiness.ReplayBacklog, r.meter.Warning())
 }
+
+// recallRecoveryTime gives a crashed primary the estimate from its last response. A primary that may have acknowledged
+// unconfirmed commits gets none, so that it is restarted even if the store does not show that yet.
+func (l *lastSeen) recallRecoveryTime(o *ha.Observation) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	crashed := o.Role == ha.RolePrimary && !o.Clean
+	if last := &l.obs; crashed && last.Writable && last.SystemID == o.SystemID && !last.Unconfirmed {
+		o.RecoveryTime = last.RecoveryTime
+	}
+}

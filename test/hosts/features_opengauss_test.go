@@ -6,15 +6,18 @@
 package hosts
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/test/fixture"
 )
@@ -32,7 +35,7 @@ server:
   afterCopy: {run: [/bin/sh, -c, 'test -e "$PGDATA/global/pg_control" && echo "$GAUSSKIT_UPSTREAM" >>/var/lib/gausskit/copies']}
   prewarmRate: 64 MiB
   access: [hostssl all app samenet sha256, ` + withdrawnRule + `]
-  parameters: {gs_clean_timeout: 2, wal_keep_segments: 2}
+  parameters: {gs_clean_timeout: 2, wal_keep_segments: 2, incremental_checkpoint_timeout: 1h}
 `
 )
 
@@ -67,6 +70,7 @@ func (g *keysLab) run() {
 	g.awaitBackups(2)
 	g.losePrimaryWithTemporaryTables()
 	g.fillFromBackups()
+	g.moveDatabase(g.crashWithLongRecovery())
 }
 
 func (g *keysLab) setCopyProgram(h *host, script string) {
@@ -185,5 +189,57 @@ func (g *keysLab) refill(h *host, program string, fails bool) {
 	}
 	if entries, err := os.ReadDir(h.Dir + "/volume/far"); err != nil || len(entries) != 1 {
 		g.Errorf("the absolute tablespace of %s has %v, %v, want only the server's directory", h, entries, err)
+	}
+}
+
+// crashWithLongRecovery checks that a primary with much WAL after its last checkpoint is replaced instead of restarted. It
+// returns that member, whose host is off.
+func (g *keysLab) crashWithLongRecovery() (old *host) {
+	old = g.awaitFullRedundancy()
+	g.query("CREATE DATABASE moved")
+	g.queryMoved(old, "CREATE TABLE kept AS SELECT generate_series(1, 1000) n")
+	g.query("CREATE TABLE wide (t text); ALTER TABLE wide ALTER t SET STORAGE EXTERNAL; CHECKPOINT")
+	g.query("INSERT INTO wide SELECT repeat('x', 1000000) FROM generate_series(1, 120)")
+	g.Until("the forecast of a failover without a restart", func() bool {
+		var s ha.ClusterStatus
+		out, _ := g.Gausskit(old, "status", "-o", "json")
+		g.Must(json.Unmarshal([]byte(out), &s))
+		return s.ExpectedOutage != nil && s.ExpectedOutage.ServerKilledSeconds > 0 && s.ExpectedOutage.ServerKilledSeconds < 1
+	})
+	offset := len(g.ReadFile(old.Log))
+	g.SignalServer(syscall.SIGKILL, old)
+	g.Until("another primary", func() bool { return g.primaryAmong(g.Others(old)) != nil })
+	g.PowerOff(old)
+	if log := g.ReadFile(old.Log)[offset:]; regexp.MustCompile(`started the server.*primary`).MatchString(log) {
+		g.Errorf("want a failover without a restart:\n%s", log)
+	}
+	return old
+}
+
+func (g *keysLab) queryMoved(h *host, statement string) string {
+	g.Helper()
+	out, err := g.SQL(h)("moved", statement)
+	g.Must(err)
+	return out
+}
+
+// moveDatabase checks that a member that must be rewound keeps a database which was moved in its absence.
+func (g *keysLab) moveDatabase(absent *host) {
+	g.Boot(absent)
+	old := g.awaitFullRedundancy()
+	old.Unplug(g.T)
+	next := g.wholeAmong(g.Others(old))
+	g.Await("the move", func() error { // a manager may be connected to the database
+		_, err := g.SQL(next)("orders", "ALTER DATABASE moved SET TABLESPACE near")
+		return err
+	})
+	g.queryMoved(next, "INSERT INTO kept VALUES (0)")
+	offset := len(g.ReadFile(old.Log))
+	old.Plug(g.T)
+	g.awaitLog(old, offset, "would lose the database that was moved")
+	g.healthy(g.Hosts...)
+	g.CheckTables()
+	if got := g.queryMoved(old, "SELECT count(*) FROM kept"); got != "1001" {
+		g.Errorf("the moved database has %s rows on %s, want 1001", got, old)
 	}
 }

@@ -32,7 +32,7 @@ type Cluster struct {
 	Restart  time.Duration // the primary's restart after a crash; 0 if unknown
 	Standbys []Standby
 
-	// Gauss is true for openGauss. Its sessions are threads, which exit together, and a crashed primary is always restarted first.
+	// Gauss is true for openGauss. Its sessions are threads, which exit together.
 	Gauss bool
 
 	Paused   bool // a crashed server is not restarted
@@ -101,8 +101,8 @@ func (c *Cluster) FailsOverAtOnce() bool {
 	strict := *c
 	strict.Degrade = 0 // a degraded successor would commit sooner only by giving up its confirmations
 	replay, ok := strict.Replay()
-	permitted := c.Lossless && !c.LimitSet && !c.Gauss
-	return ok && permitted && c.inPlace() > takeOver+replay+worthFailover
+	permitted := c.Lossless && !c.LimitSet
+	return ok && permitted && c.inPlace() > c.resume(0)+replay+worthFailover
 }
 
 // Slow reports whether a crash recovery takes so long that an election should not wait for it.

@@ -32,6 +32,8 @@ func TestCluster(t *testing.T) {
 		{"long recovery", func(*cluster) {}, true, 1350 * ms, 360 * ms},
 		{"small database", func(c *cluster) { c.Restart = 290 * ms }, false, 1350 * ms, 290 * ms},
 		{"little to gain", func(c *cluster) { c.Restart = 1300 * ms }, false, 1350 * ms, 1300 * ms},
+		{"openGauss", func(c *cluster) { c.Gauss = true }, true, 1750 * ms, 760 * ms},
+		{"openGauss has little to gain", func(c *cluster) { c.Gauss, c.Restart = true, 1700*ms }, false, 1750 * ms, 1700 * ms},
 		{"lease mode", func(c *cluster) { c.Quorum = false }, true, 4850 * ms, 360 * ms},
 		{"restartLimit is set", func(c *cluster) { c.LimitSet = true }, false, 1350 * ms, 2350 * ms},
 		{"restartLimit is set in lease mode", func(c *cluster) { c.LimitSet, c.Quorum = true, false }, false, 4850 * ms, 8000 * ms},
