@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/message/unsupported"
 )
 
 // Plans for the requests to follow another cluster and to stop following it.
@@ -30,7 +31,7 @@ func (p *Plan) planFollow(c *Cluster) {
 	name := o.Source.Cluster
 	switch {
 	case c.Settings.Arbitration.hasGroup():
-		p.Refused = "a DCF cluster elects its own leader and cannot follow another cluster"
+		p.Refused = "a DCF cluster cannot follow another cluster, because " + unsupported.SecondSite
 	case c.Settings.Arbitration.sharesData() && c.againstTurn(o) != "":
 		p.Refused = c.againstTurn(o)
 	case c.Settings.Arbitration.sharesData() && c.FollowingRev == 0:

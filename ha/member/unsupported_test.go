@@ -38,7 +38,9 @@ func TestSupportMatrixHasTheUnsupportedFeatures(t *testing.T) {
 	}
 	unimplemented := ""
 	for _, mode := range []unsupported.Mode{unsupported.OpenGauss, unsupported.DCF, unsupported.SharedStorage} {
-		unimplemented += fmt.Sprintf("- With %s: %s.\n", mode, strings.Join(missing[mode], "; "))
+		if len(missing[mode]) > 0 {
+			unimplemented += fmt.Sprintf("- With %s: %s.\n", mode, strings.Join(missing[mode], "; "))
+		}
 	}
 	for _, want := range []string{impossible, unimplemented} {
 		if !strings.Contains(string(page), "\n\n"+want+"\n") {
@@ -57,6 +59,7 @@ func featureSamples() map[string]string {
 		"setup.initOptions": "[--locale=C]", "setup.program": program, "setup.restore": program,
 
 		"`replication.params`, except for TLS": "replication.params: {keepalives: '1'}",
+		"`gausskit.permanent_slots`":           "server.parameters: {gausskit.permanent_slots: barman}",
 		"`durability`":                         "settings.durability: {k: 1}",
 		"`approve`, `askPrimary`":              "settings.approve: true",
 		"`askPrimary`":                         "settings.askPrimary: true",
@@ -99,8 +102,11 @@ func TestUnsupportedFeaturesAreRefusedWithTheirReason(t *testing.T) {
 			continue
 		}
 		refusal := fmt.Sprint(checkFile(f.With, samples[f.Name]))
-		if f.Name == "`gausskit failover`" {
-			refusal = failoverRefusal()
+		switch f.Name {
+		case "`gausskit failover`":
+			refusal = groupRefusal(ha.Order{Kind: ha.OrderFailover})
+		case "a second site":
+			refusal = groupRefusal(ha.Order{Kind: ha.OrderFollowCluster, Source: &ha.Source{Cluster: "north", Addresses: []string{"10.0.1.1:5432"}}})
 		}
 		if !strings.Contains(refusal, f.Reason) {
 			t.Errorf("%s with %s: the refusal is %q, want %q", f.Name, f.With, refusal, f.Reason)
@@ -108,8 +114,8 @@ func TestUnsupportedFeaturesAreRefusedWithTheirReason(t *testing.T) {
 	}
 }
 
-func failoverRefusal() string {
-	return ha.MakePlan("orders", &ha.Cluster{Settings: ha.Settings{Arbitration: ha.ArbitrationDCF}}, ha.Order{Kind: ha.OrderFailover}, nil).Refused
+func groupRefusal(o ha.Order) string {
+	return ha.MakePlan("orders", &ha.Cluster{Settings: ha.Settings{Arbitration: ha.ArbitrationDCF}}, o, nil).Refused
 }
 
 // TestOtherKeysWorkWithOpenGauss checks that no kind of cluster refuses a key that the list does not name.

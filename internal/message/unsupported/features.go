@@ -41,6 +41,12 @@ func (f Feature) Refusal() string {
 // OtherParams is why openGauss takes only some of replication.params.
 const OtherParams = "the WAL receiver writes its own connection string"
 
+// PermanentSlots is why openGauss cannot keep the physical slot of another program across a failover.
+const PermanentSlots = "a standby cannot advance a slot"
+
+// SecondSite is why a DCF group cannot follow another cluster.
+const SecondSite = "the servers take WAL only from their own group"
+
 // RestoreInPlace is why the database on shared storage cannot be restored in place.
 const RestoreInPlace = "gs_probackup restores only to empty volume groups"
 
@@ -65,6 +71,8 @@ func All() []Feature {
 			With: OpenGauss, Keys: []string{"server.superuser"}, Source: "`hba.cpp`, `check_hba`",
 			Reason: "only an initial user with the name of server.osUser can log in without a password",
 		},
+		{With: OpenGauss, Name: "`gausskit.permanent_slots`", Reason: PermanentSlots, Source: "`slotfuncs.cpp`, `pg_replication_slot_advance`"},
+		{With: DCF, Name: "a second site", Reason: SecondSite, Source: "`walreceiver.cpp`, `WalReceiverMain`"},
 		{With: DCF, Name: "`gausskit failover`", Reason: "the database elects its leader itself", Source: "`pg_ctl.cpp`, `do_failover`"},
 		{With: DCF, Name: "`durability`", Reason: "the group's majority confirms commits"},
 		{With: DCF, Name: "`approve`, `askPrimary`", Reason: "the group elects its own leader"},
@@ -96,12 +104,8 @@ func All() []Feature {
 		{With: SharedStorage, Name: "`askPrimary`", Reason: "standbys do not detect failures"},
 		{With: SharedStorage, Name: "`failSafe`", Reason: "writes do not depend on a lease"},
 
-		{With: OpenGauss, Name: "[permanent physical slots](../operate/replication.md#permanent-physical-slots)"},
-		{With: OpenGauss, Name: "the detection of [a database copy during a backup](../operate/replication.md#copy-or-move-a-database)"},
-		{With: OpenGauss, Name: "the comparison of pages before `gausskit reinit`"},
-		{With: OpenGauss, Name: "an immediate failover in place of a long crash recovery"},
 		{With: DCF, Keys: []string{"server.copy"}},
-		{With: DCF, Name: "`shadow`, a second site, `expectedOutage`"},
+		{With: DCF, Name: "`shadow`, `expectedOutage`"},
 		{With: SharedStorage, Keys: []string{"server.upgradePrograms", "setup.initOptions", "setup.program", "replication.otherCluster"}},
 		{With: SharedStorage, Name: "`shadow`, `gausskit failover`, `expectedOutage`"},
 	}
