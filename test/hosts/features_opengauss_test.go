@@ -196,6 +196,7 @@ func (g *keysLab) refill(h *host, program string, fails bool) {
 // returns that member, whose host is off.
 func (g *keysLab) crashWithLongRecovery() (old *host) {
 	old = g.awaitFullRedundancy()
+	g.Expect(old, 0, "", "edit-config", "-y", "--set", "restartLimit=")
 	g.query("CREATE DATABASE moved")
 	g.queryMoved(old, "CREATE TABLE kept AS SELECT generate_series(1, 1000) n")
 	g.query("CREATE TABLE wide (t text); ALTER TABLE wide ALTER t SET STORAGE EXTERNAL; CHECKPOINT")

@@ -32,19 +32,18 @@ func (s *session) findGaussDir(ctx context.Context) {
 	s.segmentBlocks = segmentBytes / s.blockSize
 }
 
-// gaussCheckpoint returns a sample without files. The server has one timeline.
+// gaussCheckpoint returns a sample without files. The server has one timeline, and its redo_lsn is a number.
 func (s *session) gaussCheckpoint(ctx context.Context) (*pageSample, error) {
 	v, err := s.queryRow(ctx, "SELECT redo_lsn, ceil(extract(epoch FROM pg_postmaster_start_time())) FROM pg_control_checkpoint()")
 	if err != nil {
 		return nil, err
 	}
-	redo, err := wal.ParseLSN(v[0])
-	return &pageSample{Redo: redo, Timeline: 1, Started: v.int(1)}, err
+	return &pageSample{Redo: wal.LSN(v.int(0)), Timeline: 1, Started: v.int(1)}, nil
 }
 
 // gaussTableFiles is like [session.lookupAll], and returns a relation for each partition too.
 func (s *session) gaussTableFiles(ctx context.Context, entries []entry) ([]*relation, error) {
-	const tables = "c.oid BETWEEN '%d'::oid AND '%d'::oid AND c.relkind IN ('r', 't', 'm') AND c.relpersistence = 'p' AND c.relbucket IS NULL ORDER BY c.oid"
+	const tables = "c.oid BETWEEN '%d'::oid AND '%d'::oid AND c.relkind IN ('r', 'm') AND c.relpersistence = 'p' AND c.relbucket IS NULL ORDER BY c.oid"
 	listed := map[int64]entry{}
 	for _, e := range entries {
 		listed[e.OID] = e
@@ -52,7 +51,7 @@ func (s *session) gaussTableFiles(ctx context.Context, entries []entry) ([]*rela
 	rows, err := s.query(ctx, strings.ReplaceAll(gaussFilesQuery, "$1", "c.oid")+tables, entries[0].OID, entries[len(entries)-1].OID)
 	var all []*relation
 	for _, v := range rows {
-		r := &relation{entry: listed[v.int(4)], path: v[1]}
+		r := &relation{entry: listed[v.int(4)], path: v[1], plain: true}
 		if r.OID == 0 || r.path == "" || otherStorage.MatchString(v[2]) {
 			continue
 		}

@@ -112,7 +112,8 @@ func (s *session) stampOf(p page, block int64) (_ stamp, valid bool) {
 
 // prepareSampling lets the session read the pages on disk.
 func (s *session) prepareSampling(ctx context.Context) {
-	if s.findDataDir(ctx); s.gauss {
+	s.findDataDir(ctx)
+	if s.gauss {
 		s.findGaussDir(ctx)
 	}
 }
