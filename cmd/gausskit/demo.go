@@ -8,6 +8,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -47,8 +48,14 @@ func (p *demoCommand) command() *cobra.Command {
 			"and deletes the directory. If no database is installed, the servers are simulated. Nothing is downloaded.",
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 			defer stop()
+			// SIGPIPE must not kill the demo before it has stopped its cluster. It is no reason to stop either, because a
+			// lost connection to the store raises it too.
+			brokenPipes := make(chan os.Signal, 1)
+			signal.Notify(brokenPipes, syscall.SIGPIPE)
+			defer signal.Stop(brokenPipes)
+			p.out = watchedWriter{p.out, stop}
 			if p.simulated {
 				return unlessInterrupted(ctx, p.runSimulatedDemo(ctx, p.failover))
 			}
@@ -65,6 +72,20 @@ func (p *demoCommand) command() *cobra.Command {
 	cmd.Flags().BoolVar(&p.failover, "failover", false, "kill the primary's server, check that the failover loses no row, and exit")
 	cmd.Flags().BoolVar(&p.simulated, "simulated", false, "simulate the servers even if a database is installed")
 	return cmd
+}
+
+// watchedWriter calls a function when a write fails.
+type watchedWriter struct {
+	io.Writer
+	failed func()
+}
+
+func (w watchedWriter) Write(p []byte) (int, error) {
+	n, err := w.Writer.Write(p)
+	if err != nil {
+		w.failed()
+	}
+	return n, err
 }
 
 // unlessInterrupted drops the error after Ctrl-C, which is the normal way to stop a demo.
