@@ -227,6 +227,8 @@ func evaluateReplica(s *member, l *limits, tags map[string]string) string {
 		return "its server does not answer"
 	case !slices.Contains(standbys, s.Role):
 		return "is not a standby"
+	case s.State == ha.StateRebuilding, s.State == ha.StateFenced: // its rows may not be the cluster's
+		return "is " + s.State.String()
 	case stalled:
 		return stall.Text
 	case s.Downtime:
