@@ -16,6 +16,8 @@ type groupJudge struct {
 	ackTerm int64 // latest term in which a row was acknowledged, and the member that did so
 	acker   *member
 	elected ha.Term // latest recorded term
+	// restoredIn is the cluster's term during the last restore. The group's later terms start over.
+	restoredIn ha.Term
 	// wrong is true if an operator confirmed that a server was stopped although it is running, or a disk has lost WAL.
 	wrong   bool
 	emptied bool // a member has lost its whole data
@@ -181,7 +183,8 @@ func (j *judge) diverged(m, from *member, at int) {
 func (j *judge) groupStored(r *ha.Cluster) {
 	g := &j.groups
 	j.regroupAnswered(r)
-	if r.Reign.Elected < g.elected && !j.groupLostData() {
+	followsRestore := g.restoredIn != 0 && r.Reign.Term == g.restoredIn+1
+	if r.Reign.Elected < g.elected && !j.groupLostData() && !followsRestore {
 		j.older(r)
 	}
 	g.elected = r.Reign.Elected

@@ -42,6 +42,7 @@ func (c *Cluster) RestoreGroup() {
 		c.after(c.span(m.i, drawMisc, 100*time.Millisecond, time.Second), m.boot)
 	}
 	g := &c.judge.groups
+	g.restoredIn = r.Reign.Term
 	g.ackTerm = 0
 	g.acker = nil
 	g.stale = [maxMembers]bool{}

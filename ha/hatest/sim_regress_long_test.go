@@ -188,6 +188,7 @@ func brokenSeeds() []brokenSeed {
 		{8032280, hatest.ThemeDCF, "a survivor began in an older term than that of the leader that it replaced"},
 		{9101164, hatest.ThemeDCF, "a request was cancelled, and a member ran although the previous request still required its rebuild"},
 		{9200765, hatest.ThemeDCF, "a member gave up its vote based on an agreement from before its crash"},
+		{4013616, hatest.ThemeDCF, "the first leader after a restore was judged by the terms that the group reached before its record arrived"},
 		{3006857, hatest.ThemeDCF, "a leader that had hung learned late that a majority had its row"},
 		{86128763601329, hatest.ThemeOf(86128763601329), "a forced failover promoted a member before a lease that the store had lost could expire"},
 		{86128763603736, hatest.ThemeOf(86128763603736), "a founder that had stopped an unobservable server waited for a copy of a database that did not exist"},
