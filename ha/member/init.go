@@ -222,6 +222,7 @@ func (f *initFile) planGroup() error {
 		"dcf_config: '" + dcf.ConfigOf(nodes...).Canonical() + "'",
 		"dcf_data_path: " + scalars(filepath.Join(dataDir, "dcf_data")),
 		"dcf_log_path: " + scalars(filepath.Join(dataDir, "dcf_log")),
+		fmt.Sprint(dcf.ParamElection, ": ", electionSeconds(f.Timing), "    # seconds; must be the same on all members"),
 	}
 	if f.TLS {
 		f.parameters = append(f.parameters, "dcf_ssl: on    # must be the same on all running servers")
@@ -229,6 +230,12 @@ func (f *initFile) planGroup() error {
 		f.parameters = append(f.parameters, "dcf_ssl: off    # on needs tls")
 	}
 	return nil
+}
+
+// electionSeconds returns how long the leader of a DCF group may be silent with a timing profile. The default also
+// tolerates a leader with the server's own default of 3 s, whose heartbeats are a second apart.
+func electionSeconds(timing string) int {
+	return cmp.Or(map[string]int{"fast": 1, "balanced": 3, "careful": 10}[timing], 2)
 }
 
 // timingLines returns the settings of a timing profile as lines of YAML.

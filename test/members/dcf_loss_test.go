@@ -179,6 +179,7 @@ func (g *lossyGroup) restoreMajority() {
 	g.PowerOff(restored)
 	g.MustRun(exec.Command("cp", "-a", restored.Data, g.Path("snapshot")))
 	g.Boot(restored)
+	g.awaitSameRows(leader) // until its lease expires, the status is that from before the power cut
 	if now := g.wholeGroup(); now != leader {
 		g.Fatalf("the leader has changed from %s to %s", leader, now)
 	}
