@@ -29,46 +29,58 @@ func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
 // haltAndSave stops the server, saves the WAL that the upstream lacks, and requests the permit for a build.
 func (co *copier) haltAndSave(ctx context.Context, spec ha.RejoinSpec, act custody.Act) (none custody.Permit, err error) {
 	q := co.gate.Inquire(spec)
-	if err := co.addEvidence(ctx, spec, q); err != nil {
+	diverged, err := co.addEvidence(ctx, spec, q)
+	if err != nil {
 		return none, err
 	}
 	permit, err := q.Permit(ctx, act)
 	if err != nil {
 		return none, err
 	}
-	return permit, co.launcher.halt(ctx)
+	if err := co.launcher.halt(ctx); err != nil {
+		return none, err
+	}
+	if diverged != 0 {
+		co.launcher.keepUnarchived(ctx)
+		co.archive.Diverged(diverged)
+	}
+	return permit, nil
 }
 
-// addEvidence completes an inquiry. It stops the server only if there may be WAL to save.
-func (co *copier) addEvidence(ctx context.Context, spec ha.RejoinSpec, q *gate.Inquiry) error {
+// addEvidence completes an inquiry. It stops the server only if there may be WAL to save. It returns the position at
+// which the cluster's records say that the WAL has diverged, or 0.
+func (co *copier) addEvidence(ctx context.Context, spec ha.RejoinSpec, q *gate.Inquiry) (diverged ha.LSN, err error) {
 	state, err := co.dir.State()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	expendable, err := q.Inspected(gate.Contents{State: state, Unserved: co.control.unserved(ctx)})
 	if err != nil || expendable {
-		return err
+		return 0, err
 	}
 	o, err := co.monitor.observeNow(ctx)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if o.Streaming && o.Address == spec.Upstream.Address && !co.cfg.DCF { // the servers have compared their WAL
 		q.Compared(gate.Comparison{History: history.Contained, Records: custody.Same})
 		q.NothingToSave()
-		return nil
+		return 0, nil
 	}
 	if err := q.CheckReadable(); err != nil {
-		return err
+		return 0, err
 	}
 	if err := co.launcher.halt(ctx); err != nil {
-		return err
+		return 0, err
 	}
-	fork, err := co.custodian.forkPoint(ctx, spec, &o)
+	fork, recorded, err := co.custodian.forkPoint(ctx, spec, &o)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	return co.custodian.preserve(ctx, q, tailAfter(co.dir.WALPath(), &o, fork))
+	if recorded {
+		diverged = fork
+	}
+	return diverged, co.custodian.preserve(ctx, q, tailAfter(co.dir.WALPath(), &o, fork))
 }
 
 // tailAfter returns the WAL of an observed server beyond a fork, which is 0 if it is unknown.
@@ -93,30 +105,33 @@ func tailAfter(path string, o *ha.Observation, fork ha.LSN) savedwal.Tail {
 // It does not know that for another cluster, or for a DCF group, which runs its own elections.
 //
 // An equal term does not prove an equal history: a DCF group keeps the term of its WAL in minority mode, and a
-// primary can be restored from a snapshot. The records are therefore compared.
-func (cu *custodian) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observation) (ha.LSN, error) {
+// primary can be restored from a snapshot. The records are therefore compared. The result is then only a lower
+// bound, and recorded is false.
+func (cu *custodian) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observation) (fork ha.LSN, recorded bool, err error) {
 	if spec.GivenUp != "" {
-		return 0, nil
+		return 0, false, nil
 	}
 	upstreamEnd, sameTerm := cu.positionInTerm(ctx, spec.Upstream, o.Timeline)
 	compared := false
 	if sameTerm || (cu.cfg.DCF && cu.cfg.Password != "") {
 		shared, err := cu.peers.sharedEnd(ctx, spec.Upstream, cu.dir.WALPath())
 		if shared != 0 || ctx.Err() != nil {
-			return shared, ctx.Err()
+			return shared, false, ctx.Err()
 		}
 		compared = err == nil
 		cu.log.Info("found no commit that the upstream's WAL has too", zap.String("upstream", string(spec.Upstream.Member)), zap.Error(err))
 	}
 	switch {
 	case cu.cfg.DCF:
-		return gate.GroupComparison{Complete: compared && sameTerm, Term: o.Timeline}.Fork(ctx, spec.Reviewer)
+		fork, err = gate.GroupComparison{Complete: compared && sameTerm, Term: o.Timeline}.Fork(ctx, spec.Reviewer)
+		return fork, false, err
 	case sameTerm:
-		return upstreamEnd, nil // the newest segments are kept as uncompared
+		return upstreamEnd, false, nil // the newest segments are kept as uncompared
 	case spec.Reviewer == nil, o.Timeline == 0, isAbroad(spec.Upstream):
-		return 0, nil
+		return 0, false, nil
 	}
-	return spec.Reviewer.ForkPoint(ctx, o.Timeline)
+	fork, err = spec.Reviewer.ForkPoint(ctx, o.Timeline)
+	return fork, true, err
 }
 
 // positionInTerm returns the end of an upstream's WAL, and whether the upstream is known to be in the given term.

@@ -51,6 +51,19 @@ func (k *Keeper) Demoted(unneeded ha.LSN) error {
 	return nil
 }
 
+// Diverged discards the saved segments that end after the position at which a successor has taken over. The successor
+// archives its own, and after a full copy this member would have nothing to compare them with.
+func (k *Keeper) Diverged(at ha.LSN) {
+	k.files.Lock()
+	defer k.files.Unlock()
+	dir := k.runPath(unconfirmedDir)
+	for _, name := range segments(dir, "") {
+		if !endsBy(name, at) && atomicfile.Remove(filepath.Join(dir, name)) == nil { // a remaining one raises the alarm
+			k.Log.Info("discarded an unarchived WAL segment that differs from the cluster's", zap.String("file", name))
+		}
+	}
+}
+
 // markStandby creates standbyMarker. The backlog of a former primary needs to be confirmed again,
 // because its successor may have had less WAL.
 func (k *Keeper) markStandby() error {
