@@ -60,6 +60,7 @@ func featureSamples() map[string]string {
 
 		"`replication.params`, except for TLS": "replication.params: {keepalives: '1'}",
 		"`gausskit.permanent_slots`":           "server.parameters: {gausskit.permanent_slots: barman}",
+		"`shadow`":                             ".shadow: true",
 		"`durability`":                         "settings.durability: {k: 1}",
 		"`approve`, `askPrimary`":              "settings.approve: true",
 		"`askPrimary`":                         "settings.askPrimary: true",
@@ -68,8 +69,13 @@ func featureSamples() map[string]string {
 	}
 }
 
-// checkFile validates a member file with one more key, which is given as SECTION.KEY: VALUE.
 func checkFile(mode unsupported.Mode, sample string) error {
+	_, err := parseFile(mode, sample)
+	return err
+}
+
+// parseFile parses a member file with one more key, which is given as SECTION.KEY: VALUE. The section can be empty.
+func parseFile(mode unsupported.Mode, sample string) (member.Config, error) {
 	sections := map[string][]string{"replication": {"password: {env: P}"}}
 	switch mode {
 	case unsupported.DCF:
@@ -81,10 +87,13 @@ func checkFile(mode unsupported.Mode, sample string) error {
 	sections[section] = append(sections[section], entry)
 	text := "cluster: orders\nname: m1\nengine: opengauss\naddress: 10.0.0.1:5432\ndataDir: /data\nstore: {endpoints: ['10.0.0.9:2379']}\n"
 	for name, entries := range sections {
-		text += name + ": {" + strings.Join(entries, ", ") + "}\n"
+		if name == "" {
+			text += entry + "\n"
+		} else {
+			text += name + ": {" + strings.Join(entries, ", ") + "}\n"
+		}
 	}
-	_, err := member.Parse("m", []byte(text))
-	return err
+	return member.Parse("m", []byte(text))
 }
 
 func TestUnsupportedFeaturesAreRefusedWithTheirReason(t *testing.T) {
@@ -105,6 +114,12 @@ func TestUnsupportedFeaturesAreRefusedWithTheirReason(t *testing.T) {
 		switch f.Name {
 		case "`gausskit failover`":
 			refusal = groupRefusal(ha.Order{Kind: ha.OrderFailover})
+		case "`gausskit.permanent_slots`": // earlier releases accepted it
+			c, err := parseFile(f.With, samples[f.Name])
+			if err != nil {
+				t.Fatal(err)
+			}
+			refusal = fmt.Sprint(c.Warnings())
 		case "a second site":
 			refusal = groupRefusal(ha.Order{Kind: ha.OrderFollowCluster, Source: &ha.Source{Cluster: "north", Addresses: []string{"10.0.1.1:5432"}}})
 		}

@@ -26,7 +26,6 @@ import (
 	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/startcheck"
-	"github.com/gausskit/gausskit/internal/message/unsupported"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -344,8 +343,6 @@ func (c Config) validateParameters(v *problems) {
 			v.add("Parameters", "wal_level = %q: want hot_standby or logical", value)
 		case strings.ContainsAny(value, "\x00\n\r"):
 			v.add("Parameters", "%s: contains a newline or NUL byte", name)
-		case name == "gausskit.permanent_slots":
-			v.add("Parameters", "%s cannot be used with openGauss, because %s", name, unsupported.PermanentSlots)
 		case gsconf.MakesStandbyCluster(name, value):
 			v.add("Parameters", "%s = %s: %w", name, value, ErrStandbyCluster)
 		case c.unsupported(name) != "":

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/message/unsupported"
 )
 
 // This file validates the parameters that affect replication, redo, connections and WAL retention.
@@ -82,6 +83,9 @@ func (c Config) UnknownParameters() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Parameters)), func(name string) bool { return conf.Known(name) != 0 })
 }
 
+// permanentSlots is a parameter of the PostgreSQL engine. Earlier releases accepted it, so only a change of it is refused.
+const permanentSlots = "gausskit.permanent_slots"
+
 // ParameterWarnings returns a warning for each parameter that the engine accepts but that has no
 // effect or weakens the cluster. The map is keyed by parameter name.
 func (c Config) ParameterWarnings() map[string]string {
@@ -100,6 +104,8 @@ func (c Config) inadvisable(name string) string {
 	switch name {
 	case "keep_sync_window", "catchup2normal_wait_time", "ignore_standby_lsn_window":
 		return "has no effect: it applies to most_available_sync, which the manager turns off"
+	case permanentSlots:
+		return "has no effect on openGauss, because " + unsupported.PermanentSlots
 	case "enable_stream_replication":
 		if g.is(name, false) && !c.DCF {
 			return "has no effect: the manager turns it on, because otherwise no commit waits for a standby"

@@ -28,6 +28,9 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 	next.validateParameters(v)
 	e.programs.current().checkParameters(v, parameters)
 	e.managed.reviewRules(v, rules)
+	if parameters[permanentSlots] != "" && slices.Contains(changed, permanentSlots) {
+		v.add("Parameters", "%s %s", permanentSlots, next.inadvisable(permanentSlots))
+	}
 	if len(v.list) > 0 {
 		return nil, errors.Join(v.list...)
 	}

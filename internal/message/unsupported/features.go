@@ -74,6 +74,7 @@ func All() []Feature {
 		{With: OpenGauss, Name: "`gausskit.permanent_slots`", Reason: PermanentSlots, Source: "`slotfuncs.cpp`, `pg_replication_slot_advance`"},
 		{With: DCF, Name: "a second site", Reason: SecondSite, Source: "`walreceiver.cpp`, `WalReceiverMain`"},
 		{With: DCF, Name: "`gausskit failover`", Reason: "the database elects its leader itself", Source: "`pg_ctl.cpp`, `do_failover`"},
+		{With: DCF, Name: "`shadow`", Reason: "the database elects its leader"},
 		{With: DCF, Name: "`durability`", Reason: "the group's majority confirms commits"},
 		{With: DCF, Name: "`approve`, `askPrimary`", Reason: "the group elects its own leader"},
 		{With: DCF, Name: "`fencing`", Reason: "only a majority can commit"},
@@ -105,7 +106,7 @@ func All() []Feature {
 		{With: SharedStorage, Name: "`failSafe`", Reason: "writes do not depend on a lease"},
 
 		{With: DCF, Keys: []string{"server.copy"}},
-		{With: DCF, Name: "`shadow`, `expectedOutage`"},
+		{With: DCF, Name: "`expectedOutage`"},
 		{With: SharedStorage, Keys: []string{"server.upgradePrograms", "setup.initOptions", "setup.program", "replication.otherCluster"}},
 		{With: SharedStorage, Name: "`shadow`, `gausskit failover`, `expectedOutage`"},
 	}
