@@ -168,8 +168,11 @@ func (k *repositoryKeeper) run(ctx context.Context) {
 			failures, delay = 0, minRepositoryDelay
 			warnOfRepository(k.node, alarmBackupFailed, "")
 		default:
-			// A backup that fails after hours must not run without a break.
-			delay, k.due = min(minRepositoryDelay<<min(failures, 10), max(catalogInterval/2, time.Since(began))), nil
+			rest := time.Since(began)       // a backup that fails after hours must not run without a break
+			if cue.config.sharesStorage() { // each attempt blocks commits
+				rest *= 20
+			}
+			delay, k.due = min(minRepositoryDelay<<min(failures, 10), max(catalogInterval/2, rest)), nil
 			failures++
 			if failures > 1 {
 				warnOfRepository(k.node, alarmOf(err), fmt.Sprintf("%.500s", first(lines(err))))

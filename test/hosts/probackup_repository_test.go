@@ -64,10 +64,11 @@ func (n *newcomer) expireBackups() {
 	first := n.Hosts[0]
 	// All backups become older than the retention period, which then needs only the last one.
 	n.enter(n.awaitFullRedundancy(), `gausskit backup --full; cd /mnt/backup/orders; touch -d 2020-01-01 wal/*/*; sed -i "s/^end-time = '..../end-time = '2020/" backups/*/*/backup.control`)
-	oldest := n.enter(first, "ls /mnt/backup/orders/wal/*-*/* | head -n 1")
+	oldest := n.enter(first, "ls /mnt/backup/orders/wal/*-*/*[0-9A-F].gz | head -n 1")
+	history := n.enter(first, "ls /mnt/backup/orders/wal/*-*/*.backup.gz | head -n 1")
 	n.addKeys("backupRepository: {retention: 7d, verify: off}")
 	n.Signal(syscall.SIGHUP, n.Hosts...)
-	n.enter(first, `timeout 120 sh -c 'until [ $(ls /mnt/backup/orders/wal | wc -l) = 1 ]; do sleep 1; done'; test ! -e `+oldest)
+	n.enter(first, `timeout 120 sh -c 'until [ $(ls /mnt/backup/orders/wal | wc -l) = 1 ]; do sleep 1; done'; test ! -e `+oldest+"; test ! -e "+history)
 	if a := n.awaitBackups(1); len(a.Backups) != 1 {
 		n.Errorf("the backups after the expiry are %v, want only the last one", a.Backups)
 	}

@@ -7,6 +7,8 @@ package members
 
 import (
 	"encoding/json"
+	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/s3test"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 	"github.com/gausskit/gausskit/test/fixture"
 )
@@ -30,10 +33,23 @@ type backedUp struct {
 	writer *fixture.Writer
 }
 
-// repositoryKeys creates a repository, and returns the line of a member file that uses it.
+var inBucket = flag.Bool("bucket", false, "keep the backups of DCF and shared storage in S3 instead of a directory")
+
+// repositoryKeys creates a repository, and returns the line of a member file that uses it. Call it before the members start.
 func (s *site) repositoryKeys() string {
-	s.MustRun(exec.Command("install", "-d", "-o", "omm", s.Path("share")))
-	return "backupRepository: {location: " + s.Path("share") + ", retention: 7d, verify: off}\n"
+	const keys = "backupRepository: {retention: 7d, verify: off, location: %s}\n"
+	if !*inBucket {
+		s.MustRun(exec.Command("install", "-d", "-o", "omm", s.Path("share")))
+		return fmt.Sprintf(keys, s.Path("share"))
+	}
+	s.Setenv("PATH", os.Getenv("PATH")+":"+filepath.Dir(s3test.Rclone(s.T)))
+	s3 := s3test.Start(s.T, s.Path("s3"), "10.77.0.254")
+	s.WriteFile(s.Path("access-key"), s3test.AccessKey, 0o600)
+	s.WriteFile(s.Path("secret-key"), s3test.SecretKey, 0o600)
+	s.MustRun(exec.Command("chown", "omm", s.Path("access-key"), s.Path("secret-key")))
+	s3.Await(s.T)
+	return fmt.Sprintf(keys, fmt.Sprintf("s3://%s/production, s3: {endpoint: '%s', ca: %s, accessKey: {file: %s}, secretKey: {file: %s}}",
+		s3test.Bucket, s3.Endpoint, s3.CA, s.Path("access-key"), s.Path("secret-key")))
 }
 
 func (s *site) appendKeys(text string) {
@@ -175,21 +191,23 @@ func TestRealDCFRepository(t *testing.T) {
 // TestRealPoolRepository loses the primary during a backup, and takes another one on its successor. It then restores a
 // new pool to a second.
 func TestRealPoolRepository(t *testing.T) {
+	t.Setenv("TMPDIR", "/var/tmp") // its files are too large for a file system in memory
 	p := newPool(t)
 	if p == nil {
 		return
 	}
 	b := &backedUp{site: p.site, db: untidy.Gauss{Database: "orders", SharedStorage: true, OneDatabase: true}}
 	p.Timeout = 8 * time.Minute // a restore writes several GiB
-	blank := p.base + ".blank" // what "gausskit init" creates
+	blank := p.base + ".blank"  // what "gausskit init" creates
 	p.Cleanup(func() { p.Must(os.RemoveAll(blank)) })
 	p.MustRun(exec.Command("cp", "-aT", p.base, blank))
+	repository := p.repositoryKeys()
 	p.Start(p.Hosts...)
 	first := p.healthy()
 	p.createApplication(first)
 	b.startWriter("t")
 	p.Must(b.db.Create(p.SQL(first)))
-	p.appendKeys(p.repositoryKeys())
+	p.appendKeys(repository)
 	p.Signal(syscall.SIGHUP, p.Hosts...)
 	b.ownBackups(first)
 	p.Must(b.db.Change(p.SQL(first), 1))
@@ -229,7 +247,8 @@ func TestRealPoolRepository(t *testing.T) {
 	b.startWriter("later")
 	b.writer.Verify("the restore")
 	p.Until("the archive of the restored database", func() bool {
-		archives, _ := filepath.Glob(p.Path("share/orders/wal/*-*")) // the pattern is valid
-		return len(archives) == 1
+		var list member.BackupList
+		p.Must(json.Unmarshal([]byte(p.MustRun(p.Command(first, "backup", "list", "-o", "json"))), &list))
+		return slices.ContainsFunc(list.Archives, func(a member.BackupArchive) bool { return a.Current && strings.Contains(a.Name, "-") })
 	})
 }

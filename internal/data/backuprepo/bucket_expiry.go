@@ -4,14 +4,12 @@
 package backuprepo
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"path"
 	"slices"
 	"strconv"
 	"time"
-
 )
 
 // retained returns the backups that stay if a number of full ones are kept. Like gs_probackup, it counts by date.
@@ -62,8 +60,7 @@ func (g gaussBucket) Expire(ctx context.Context, archive string, fulls int) erro
 			return err
 		}
 	}
-	first := slices.MinFunc(kept, func(x, y Backup) int { return cmp.Compare(x.StartLSN, y.StartLSN) })
-	needed := g.firstNeeded(first)
+	needed := g.firstNeeded(kept)
 	var expired []string
 	for object := range wal {
 		if isBefore(archivedName(object), needed) {

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/gausskit/gausskit/internal/data/dssdb"
 	"github.com/gausskit/gausskit/internal/data/restore"
 )
 
@@ -54,24 +53,15 @@ func (s Setup) locateTablespace(oid, node string) (gaussTablespace, error) {
 	return gaussTablespace{oid: oid, files: dir}, err
 }
 
-// firstNeeded returns the name of the first archived segment or piece that a backup needs.
-func (s Setup) firstNeeded(b Backup) string {
-	start := b.StartLSN
-	if s.Storage != nil {
-		start -= start % dssdb.SegmentSize
+// addFiller lets the tool back up a pool without a user's database. It refuses fewer than 100 files (backup.cpp: "VGNAME is
+// almost empty"), and counts those in the data directory too.
+func (s Setup) addFiller(ctx context.Context) error {
+	if s.Storage == nil {
+		return nil
 	}
-	return restore.SegmentAt(timelineOf(b.EndSegment), start, gaussSegmentSize)
-}
-
-// expirePieces replaces the tool's option --delete-wal, which does not know pieces.
-func (p probackup) expirePieces(ctx context.Context, archive string) error {
-	a, err := readArchive(ctx, p, archive)
-	if err != nil || len(a.Backups) == 0 {
-		return err
-	}
-	const script = `cd "$1"; ls -f | LC_ALL=C awk -v first="x$2" '/^[0-9A-F]+[.].*gz$/ && "x" $0 < first' | xargs -r rm -f`
-	if _, err := p.shell(ctx, longTimeout, script, p.path("wal", archive), p.firstNeeded(slices.MinFunc(a.Backups, byPosition))); err != nil {
-		return fmt.Errorf("cannot delete the expired WAL: %w", err)
+	const script = `umask 077; mkdir -p "$1"; cd "$1"; touch $(seq 100)`
+	if _, err := s.shell(ctx, shortTimeout, script, filepath.Join(s.DataDir, "gausskit.filler")); err != nil {
+		return fmt.Errorf("cannot create empty files for gs_probackup: %w", err)
 	}
 	return nil
 }

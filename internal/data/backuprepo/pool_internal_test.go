@@ -131,7 +131,7 @@ func TestPoolExpiryKeepsTheWholeSegmentOfABackup(t *testing.T) {
 		want = []string{restore.TailAt(1, at) + ".gz", restore.SegmentAt(1, at, restore.PieceSize) + ".gz"}
 		testkit.Must(t, os.WriteFile(home+"/wal/7/"+want[0], nil, 0o600), os.WriteFile(home+"/wal/7/"+want[1], nil, 0o600))
 	}
-	testkit.Must(t, probackup{s}.expirePieces(t.Context(), "7"))
+	testkit.Must(t, probackup{s}.expireWAL(t.Context(), "7"))
 	if got, err := fs.Glob(os.DirFS(home+"/wal/7"), "*"); err != nil || !slices.Equal(got, want) {
 		t.Errorf("after the expiry, the archive has %v, %v; want %v", got, err, want)
 	}

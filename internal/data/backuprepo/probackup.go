@@ -226,6 +226,9 @@ func (p probackup) Backup(ctx context.Context, archive string, full bool, note N
 	if err != nil {
 		return err
 	}
+	if err := p.deleteFailed(ctx, archive); err != nil { // repeated failures would fill the repository
+		fmt.Fprintf(out, "warning: cannot delete the failed backups: %v\n", err)
+	}
 	if !full && len(a.Future(time.Now())) == 0 { // the tool chooses the parent by date
 		err := take("PTRACK")
 		if err == nil || ctx.Err() != nil {
@@ -245,6 +248,9 @@ func (p probackup) takeComplete(ctx context.Context, archive, mode string, note 
 	}
 	required, err := p.takeInventory(ctx, out)
 	if err != nil {
+		return err
+	}
+	if err := p.addFiller(ctx); err != nil {
 		return err
 	}
 	cmd := p.command("backup", archive, "-b", mode, "-D", p.DataDir, "--compress", "--log-level-console=warning", "--note="+note.String(),
@@ -270,27 +276,6 @@ func (p probackup) takeComplete(ctx context.Context, archive, mode string, note 
 		return fmt.Errorf("the backup %s is not known to be complete: %w; cannot delete it: %w", taken.Label, failure, err)
 	}
 	return fmt.Errorf("discarded the new backup: %w", failure)
-}
-
-func (p probackup) Expire(ctx context.Context, archive string, fulls int) error {
-	keep := fmt.Sprint("--retention-redundancy=", fulls)
-	expire := []string{"--delete-expired", keep}
-	if p.Storage == nil {
-		expire = append(expire, "--delete-wal")
-	}
-	for _, args := range [][]string{{"--status=ERROR"}, expire} {
-		if _, err := p.run(ctx, longTimeout, p.command("delete", archive, args...)); err != nil {
-			return err
-		}
-	}
-	if p.Storage != nil {
-		if err := p.expirePieces(ctx, archive); err != nil {
-			return err
-		}
-	}
-	const tidy = `cd "$1"; find "wal/$2" -name '.part-*' -mtime +0 -delete; [ ! -d replaced ] || find replaced -type f -mtime "+$3" -delete`
-	_, err := p.shell(ctx, longTimeout, tidy, p.path(), archive, strconv.Itoa(p.Days))
-	return err
 }
 
 // Delete does not use the tool's del-instance, which cannot be repeated. It begins with the control files, so that no incomplete backup is listed.

@@ -33,14 +33,15 @@ func (f *noiseFilter) Write(p []byte) (int, error) {
 }
 
 // isNoise selects what the tool prints in every backup, whatever its log level: progress bars, the steps of its WAL
-// stream, and a warning for each result of externalOptions. An error can follow a progress bar in the same line.
+// stream, and a warning for each result of externalOptions, each socket and the recycle bin of DSS. An error can follow a
+// progress bar in the same line.
 func isNoise(line string) bool {
 	has := func(texts ...string) bool {
 		return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(line, text) })
 	}
-	if has("is in tablespace directory") {
-		return true
+	if has("is in tablespace directory", "Skip hidden file: '.s.PGSQL.", "Skip .recycle") {
+		return !has("ERROR", "FATAL")
 	}
 	return !has("ERROR", "FATAL", "WARNING") &&
-		has("Progress: [", "check identify system success", "send START_REPLICATION", "keepalive message is received")
+		has("Progress: [", "check identify system success", "send START_REPLICATION", "keepalive message is received", "segment is not complete")
 }

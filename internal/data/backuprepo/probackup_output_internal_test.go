@@ -13,7 +13,7 @@ import (
 func TestNoiseFilterKeepsErrors(t *testing.T) {
 	const bar = "Progress: [=    ] 2% (48/2057, done_files/total_files). backup file \r"
 	const failure = bar + "ERROR: Cannot write to file\n"
-	text := "  \r[2027-01-02 04:16:54]: keepalive message is received\n" + bar + bar + "\n" + failure + "another line\n"
+	text := "  \r[2027-01-02 04:16:54]: keepalive message is received\n" + bar + bar + "\nWARNING: Skip .recycle\n" + failure + "another line\n"
 	var out strings.Builder
 	filter := &noiseFilter{out: &out}
 	for i := range len(text) {

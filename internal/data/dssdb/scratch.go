@@ -27,6 +27,23 @@ const scratchSize = 8 << 40
 // StartScratch starts a server on empty volumes in [Options].Dir. Its groups have the same names as those of the
 // storage, because the links of tablespaces and the WAL contain those names.
 func (s *Storage) StartScratch(ctx context.Context, o Options) (*Server, error) {
+	// The path of a volume has at most 63 bytes, so DSS gets links in a directory with a short one.
+	links, err := os.MkdirTemp("/tmp", "gausskit-dss-")
+	if err != nil {
+		return nil, err
+	}
+	server, err := s.startScratch(ctx, o, links)
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(links))
+	}
+	server.links = links
+	return server, nil
+}
+
+func (s *Storage) startScratch(ctx context.Context, o Options, links string) (*Server, error) {
+	if err := os.Chmod(links, 0o755); err != nil {
+		return nil, err
+	}
 	ports, err := freeAddresses(3)
 	if err != nil {
 		return nil, err
@@ -45,8 +62,9 @@ func (s *Storage) StartScratch(ctx context.Context, o Options) (*Server, error) 
 	}}
 	volumes := ""
 	groups := slices.Compact([]string{strings.TrimPrefix(s.Data, "+"), strings.TrimPrefix(s.WAL, "+")})
-	for _, group := range groups {
-		volumes += group + ":" + filepath.Join(home, group+".volume") + "\n"
+	link := func(i int) string { return filepath.Join(links, strconv.Itoa(i)) }
+	for i, group := range groups {
+		volumes += group + ":" + link(i) + "\n"
 	}
 	inst := fmt.Sprintf("INST_ID=0\nDSS_NODES_LIST=0:%s\nLSNR_PATH=%s\nSTORAGE_MODE=DISK\n_DISK_LOCK_FILE_PATH=%[2]s\n_SHM_KEY=%d\nDSS_CM_SO_NAME=libclient.so\n",
 		ports[0], home, key)
@@ -60,15 +78,15 @@ func (s *Storage) StartScratch(ctx context.Context, o Options) (*Server, error) 
 			return nil, err
 		}
 	}
-	for _, group := range groups {
-		if err := (&Server{Storage: scratch, Options: o}).createGroup(ctx, group); err != nil {
+	for i, group := range groups {
+		if err := (&Server{Storage: scratch, Options: o}).createGroup(ctx, group, link(i)); err != nil {
 			return nil, fmt.Errorf("cannot create the scratch volume group %s: %w", group, err)
 		}
 	}
 	return scratch.Start(ctx, o)
 }
 
-func (s *Server) createGroup(ctx context.Context, group string) error {
+func (s *Server) createGroup(ctx context.Context, group, link string) error {
 	file := filepath.Join(s.Home, group+".volume")
 	if err := atomicfile.Write(file, nil, 0o600, s.Account.Owner); err != nil {
 		return err
@@ -76,7 +94,10 @@ func (s *Server) createGroup(ctx context.Context, group string) error {
 	if err := os.Truncate(file, scratchSize); err != nil {
 		return err
 	}
-	return s.client().CreateGroup(ctx, group, file, 0)
+	if err := os.Symlink(file, link); err != nil {
+		return err
+	}
+	return s.client().CreateGroup(ctx, group, link, 0)
 }
 
 // freeAddresses returns unused addresses on the loopback interface.

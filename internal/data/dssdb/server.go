@@ -46,6 +46,7 @@ type Server struct {
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
 	exited  chan struct{} // is closed when dssserver has exited
+	links   string        // the directory with the links to scratch volumes, if any
 }
 
 // Start starts a server on the volumes. It refuses unless the other hosts are known to run none, because two masters would
@@ -193,6 +194,7 @@ func (s *Server) Stop() {
 	}
 	s.cancel()
 	s.workers.Wait()
+	_ = os.RemoveAll(s.links) // the links take no space
 }
 
 // run runs a command of dsscmd that changes a volume group.
