@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -130,8 +131,9 @@ func (s *sitePair) tryDryRuns() {
 	const file, dryRun = "/etc/gausskit/secrets/replication-password", "gausskit sdr start -m primary --dry-run"
 	inSouth := func(commands string) {
 		for _, h := range s.south {
-			s.enter(h, commands)
-			s.Restart(h)
+			s.Stop(syscall.SIGUSR1, h)
+			s.enter(h, commands+"; rm -f /var/lib/gausskit/data.run/passwords.json") // otherwise the member still knows its former password
+			s.Start(h)
 		}
 		s.awaitCopies(s.south...)
 	}
