@@ -134,6 +134,7 @@ func (b *backedUp) hasExactly(m moment, members ...*host) {
 // TestRealDCFRepository takes backups before and after a failover. It restores them to a second, first on
 // new hosts and then in place.
 func TestRealDCFRepository(t *testing.T) {
+	t.Setenv("TMPDIR", "/var/tmp") // its files are too large for a file system in memory
 	s := initGroup(t)
 	if s == nil {
 		return
