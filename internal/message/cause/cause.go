@@ -147,6 +147,7 @@ const (
 	InstanceUnknown  = "storage/instance-unknown"
 	InstanceInUse    = "storage/instance-in-use"
 	NoSharedDatabase = "storage/no-database"
+	EarlierRecords   = "storage/earlier-records"
 	NoStorageEngine  = "storage/engine"
 	NoStorageShadow  = "storage/shadow"
 )

@@ -176,6 +176,7 @@ var causes = map[string]string{ // read-only
 	cause.InstanceUnknown:     "its instance number on the shared storage is unknown",
 	cause.InstanceInUse:       "another member uses its instance number",
 	cause.NoSharedDatabase:    "the shared storage lacks the cluster's database",
+	cause.EarlierRecords:      "the store has the records of an earlier database",
 	cause.NoStorageEngine:     "its engine does not support shared storage",
 	cause.NoStorageShadow:     "shadow mode does not support shared storage",
 	cause.SourceSilent:        "the source cluster does not respond",

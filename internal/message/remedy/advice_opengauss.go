@@ -96,6 +96,11 @@ var sharedStorageProblems = []advice{ // read-only
 		do:       "Give each host its own `INST_ID`",
 	},
 	{
+		causes:   []string{cause.EarlierRecords},
+		messages: []string{"the storage waits for a restore, but the store has the records of an earlier database; run gausskit forget"},
+		do:       "Stop the managers, run `gausskit forget`, and start them again; see [restores](../opengauss/shared-storage.md#back-up-and-restore)",
+	},
+	{
 		causes: []string{cause.NoSharedDatabase},
 		messages: []string{
 			"the data directory contains no database instance; create it first",
