@@ -117,7 +117,7 @@ func (l *localPointSource) reachPool(ctx context.Context, a *openArchive) (backu
 	if !a.exists {
 		return backuprepo.Reach{}, nil
 	}
-	end, err := a.shipWAL(ctx, backuprepo.Shipment{Anew: !l.shipped, Until: time.Now().Add(20 * time.Second)})
+	end, err := a.shipWAL(ctx, backuprepo.Shipment{Resync: !l.shipped, Until: time.Now().Add(20 * time.Second)})
 	l.shipped = err == nil
 	if err != nil {
 		return backuprepo.Reach{}, err

@@ -87,7 +87,7 @@ func TestPoolArchiveHasEveryFlushedRecord(t *testing.T) {
 	for _, step := range []struct {
 		member Setup
 		to     ha.LSN
-		anew   bool
+		resync bool
 	}{
 		{first, 100, true}, {first, 200, false}, {first, 2 * longTail, false}, {first, 2*longTail + 8, false},
 		{second, 3 * longTail, true}, {second, 3*longTail + 8, false},
@@ -95,7 +95,7 @@ func TestPoolArchiveHasEveryFlushedRecord(t *testing.T) {
 		{second, 2*restore.PieceSize + 8, true},
 	} {
 		want := poolStart + step.to
-		end, err := step.member.Ship(t.Context(), Shipment{Archive: Archive{Name: "7"}, To: want, Anew: step.anew, Read: readPoolWAL})
+		end, err := step.member.Ship(t.Context(), Shipment{Archive: Archive{Name: "7"}, To: want, Resync: step.resync, Read: readPoolWAL})
 		if got := archivedEnd(t, repository); err != nil || end != want || got != want {
 			t.Fatalf("Ship = %s, %v, and a restore reaches %s; want %s", end, err, got, want)
 		}

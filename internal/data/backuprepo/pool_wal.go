@@ -60,10 +60,10 @@ func (s shipped) nextFile(to ha.LSN) (name string, from ha.LSN, after shipped) {
 type Shipment struct {
 	Archive Archive
 	To      ha.LSN // the end of a flushed record
-	// Anew is true if another member may have archived since this one did.
-	Anew  bool
-	Until time.Time // when to stop, unless it is zero
-	Owner atomicfile.Owner
+	// Resync is true if another member may have archived since this one did.
+	Resync bool
+	Until  time.Time // when to stop, unless it is zero
+	Owner  atomicfile.Owner
 	// Read is [dssdb.Storage.ReadWAL].
 	Read func(segment string, offset int64, p []byte) error
 }
@@ -98,7 +98,7 @@ func (s Setup) shippedFile() string { return filepath.Join(s.RunDir, "archived-w
 // resume returns the saved state, or else one that continues after the archive's last piece.
 func (s Setup) resume(ctx context.Context, q Shipment) (state shipped, err error) {
 	place, a := s.Place(q.Archive.Name, ""), q.Archive
-	if text, err := os.ReadFile(s.shippedFile()); !q.Anew && err == nil && json.Unmarshal(text, &state) == nil && state.Place == place {
+	if text, err := os.ReadFile(s.shippedFile()); !q.Resync && err == nil && json.Unmarshal(text, &state) == nil && state.Place == place {
 		return state, nil
 	}
 	if err := s.Tool().ReadWAL(ctx, &a); err != nil {
