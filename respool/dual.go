@@ -31,6 +31,9 @@ type Dual struct {
 	Mode    DisasterMode `json:"mode"`
 	Primary Cluster      `json:"primary"`
 	Standby Cluster      `json:"standby"`
+	// SeparatePort makes the channels between the clusters use the port after each member's. Set it for every new pair: a
+	// server admits only administrators on the port of a channel. Without it, the plan is that of earlier releases.
+	SeparatePort bool `json:"separatePort,omitempty"`
 	// Shared is the WAL file that both clusters share. It is used in dorado mode up to release
 	// 6.0.0-RC1. Those releases have no separate volume group for WAL (ss_dss_xlog_vg_name). Later
 	// releases keep a record in that group instead.
@@ -139,8 +142,8 @@ func (s *side) settings(c Cluster, member int) []Setting {
 	add("application_name", "dn_"+role+"_"+strconv.Itoa(member))
 	for i, o := range s.other() {
 		channel := replconn.Channel{
-			Local:  replconn.Endpoint{Host: replconn.HostFrom(m.Addr), Port: m.Port},
-			Remote: replconn.Endpoint{Host: replconn.HostFrom(o.Addr), Port: o.Port},
+			Local:  replconn.Endpoint{Host: replconn.HostFrom(m.Addr), Port: s.dual.channelPort(m)},
+			Remote: replconn.Endpoint{Host: replconn.HostFrom(o.Addr), Port: s.dual.channelPort(o)},
 		}
 		add("cross_cluster_replconninfo"+strconv.Itoa(i+1), channel.String())
 	}
@@ -154,6 +157,13 @@ func (s *side) settings(c Cluster, member int) []Setting {
 		add("xlog_lock_file_path", s.lock())
 	}
 	return settings
+}
+
+func (d *Dual) channelPort(m Member) uint16 {
+	if d.SeparatePort {
+		return m.Port + 1
+	}
+	return m.Port
 }
 
 func (s *side) lock() string {

@@ -18,8 +18,8 @@ import (
 // Plan returns the steps that create and connect both clusters. Each cluster is created separately,
 // the primary cluster is started, the first member of the standby cluster is built from the primary
 // cluster, and the standby cluster is started. Plan returns any error from [Dual.Check]. For
-// releases before 5.0.1, it returns an error that matches [ErrInvalid], because their gs_ctl cannot
-// build onto shared storage.
+// releases before 5.0.1 and for 6.0.2, it returns an error that matches [ErrInvalid], because their gs_ctl
+// cannot build onto shared storage.
 //
 // The standby cluster is first created as a complete cluster, and the build then replaces its data.
 // Without the build, an independently created cluster reports invalid values when started as a

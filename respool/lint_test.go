@@ -10,7 +10,7 @@ import (
 )
 
 func TestCleanClustersHaveNoFinding(t *testing.T) {
-	one, two := pool("/srv/x"), pair("/srv/x")
+	one, two := pool("/srv/x"), newPair("/srv/x")
 	if err := one.Check(); err != nil {
 		t.Error(err)
 	}

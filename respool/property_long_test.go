@@ -21,7 +21,7 @@ func TestGeneratedPairsHaveNoFinding(t *testing.T) {
 	for seed := range uint64(120) {
 		r := rand.New(rand.NewPCG(seed, 6))
 		rel := all[int(seed)%len(all)]
-		d := respool.Dual{Mode: respool.Dorado, Primary: random(r, rel, "east", "10.1.0"), Standby: random(r, rel, "west", "10.2.0")}
+		d := respool.Dual{Mode: respool.Dorado, SeparatePort: true, Primary: random(r, rel, "east", "10.1.0"), Standby: random(r, rel, "west", "10.2.0")}
 		if r.IntN(3) == 0 && (conf.Known("ss_disaster_mode").Has(rel) || conf.Known("ss_stream_cluster").Has(rel)) {
 			d.Mode = respool.Stream
 		}

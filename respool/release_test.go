@@ -60,7 +60,7 @@ func TestPlansOfAllReleases(t *testing.T) {
 			})
 		}
 	}
-	if refused["one"] != "" || refused["nodes"] != " 3.1.1" || refused["pair"] != " 3.1.1 5.0.0" {
+	if refused["one"] != "" || refused["nodes"] != " 3.1.1" || refused["pair"] != " 3.1.1 5.0.0 6.0.2" {
 		t.Errorf("refused: %q", refused)
 	}
 }

@@ -92,8 +92,13 @@ func (l *linter) localEnd(k link) {
 	if len(l.addresses(n)) > 0 && !l.hostIs(n, local) {
 		l.bad(n, where, "localhost="+local.Host.String()+" is not this node", fmt.Sprintf("use localhost=%s", l.addresses(n)[0]))
 	}
-	if n.port("port") > 0 && !portIs(n, local) {
-		l.bad(n, where, fmt.Sprintf("localport=%d, but the node's port is %d", local.Port, n.port("port")), fmt.Sprintf("use localport=%d", n.port("port")))
+	port := n.port("port")
+	switch {
+	case port > 0 && !portIs(n, local):
+		l.bad(n, where, fmt.Sprintf("localport=%d, but the node's port is %d", local.Port, port), fmt.Sprintf("use localport=%d", port+1))
+	case port > 0 && int(local.Port) == port: // postinit.cpp: "Normal user is not allowed to use HA channel!"
+		l.warn(n, where, fmt.Sprintf("localport=%d is the port for clients, so only administrators can log in", port),
+			fmt.Sprintf("use localport=%d, and the same as remoteport in the other cluster", port+1))
 	}
 }
 

@@ -273,7 +273,7 @@ func ruleCases() []ruleCase {
 		}, want: "both clusters are cluster_primary"},
 		{rule: 20, name: "stream", pair: true, do: all(guc("ss_disaster_mode", "stream"), gucAt(1, "ss_disaster_mode", "stream"))},
 		{rule: 21, name: "not this node", pair: true, do: guc("cross_cluster_replconninfo1", "localhost=10.0.0.7 localport=12000 remotehost=10.0.0.2 remoteport=12000", 0), want: "is not this node"},
-		{rule: 21, name: "not its port", pair: true, do: guc("cross_cluster_replconninfo1", "localhost=10.0.0.1 localport=12100 remotehost=10.0.0.2 remoteport=12000", 0), want: "use localport=12000"},
+		{rule: 21, name: "not its port", pair: true, do: guc("cross_cluster_replconninfo1", "localhost=10.0.0.1 localport=12100 remotehost=10.0.0.2 remoteport=12000", 0), want: "use localport=12001"},
 		{rule: 21, name: "nobody there", pair: true, do: guc("cross_cluster_replconninfo1", "localhost=10.0.0.1 localport=12000 remotehost=10.0.0.2 remoteport=15000", 0), want: "not a node of the other cluster"},
 		{rule: 21, name: "no way back", pair: true, do: all(gucAt(1, "cross_cluster_replconninfo1", "", 0)), want: "no entry for this node"},
 		{rule: 21, name: "not parsed", pair: true, do: guc("cross_cluster_replconninfo1", "localhost=10.0.0.1", 0), want: "use localhost=... localport=..."},
@@ -356,7 +356,7 @@ func TestRules(t *testing.T) {
 		t.Run(strings.Join([]string{respool.Rules()[tt.rule][:10], tt.name}, "/"), func(t *testing.T) {
 			in := input(pool("/srv/x"))
 			if tt.pair {
-				in = inputs(pair("/srv/x"))
+				in = inputs(newPair("/srv/x"))
 			}
 			tt.do(t, &in)
 			r := respool.Lint(in)

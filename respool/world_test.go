@@ -56,6 +56,13 @@ func pair(root string) respool.Dual {
 	return d
 }
 
+// newPair is like pair, with the ports that a new pair should have.
+func newPair(root string) respool.Dual {
+	d := pair(root)
+	d.SeparatePort = true
+	return d
+}
+
 // facts fills in all facts that an inspection of a healthy machine would collect.
 func facts(n *respool.Node, addr string) {
 	yes, no := true, false

@@ -76,7 +76,7 @@ func makeSites(t *testing.T, members int) sites {
 		s.north.boots()
 		return s
 	}
-	d := respool.Dual{Mode: respool.Stream, Primary: s.north.describe(members, who.Username), Standby: s.south.describe(members, who.Username)}
+	d := respool.Dual{Mode: respool.Stream, SeparatePort: true, Primary: s.north.describe(members, who.Username), Standby: s.south.describe(members, who.Username)}
 	d.Standby.Name = "d"
 	for i := range d.Standby.Members {
 		d.Standby.Members[i].ShmKey += 32

@@ -72,7 +72,8 @@ const (
 	// DSSOwnHost means that dsscmd reghl and unreghl read the instance ID from dss_inst.ini.
 	// Earlier releases require the ID as a command-line option.
 	DSSOwnHost
-	// CrossClusterStorage means that "gs_ctl build -b cross_cluster_full" writes to shared storage.
+	// CrossClusterStorage means that "gs_ctl build -b cross_cluster_full" writes to shared storage. A source with 6.0.2
+	// omits every file whose name sorts after pg_doublewrite (IsSkipDir in basebackup.cpp).
 	CrossClusterStorage
 	// DCFElection means that a DCF node's election group and priority can be changed, and a role
 	// change request has the form "role_group_priority". Earlier releases use the two letters "fo"
@@ -121,7 +122,7 @@ var capabilities = [numCapabilities]struct {
 	DSSOwnHost:          {"dss-own-host", all &^ to311},
 	CompatibilityD:      {"compatibility-d", 1<<V700RC1 | 1<<V700RC2},
 	ExtremeRTOReads:     {"extreme-rto-reads", from510},
-	CrossClusterStorage: {"cross-cluster-storage", all &^ (to311 | 1<<V500)},
+	CrossClusterStorage: {"cross-cluster-storage", all &^ (to311 | 1<<V500 | 1<<V602)},
 }
 
 const (

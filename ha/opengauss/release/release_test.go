@@ -137,7 +137,7 @@ func TestCapabilities(t *testing.T) {
 		release.DSSMaintain:         "---------YYYYYYYYYYY",
 		release.DSSMaintainShown:    "---------------YYYYY",
 		release.DSSOwnHost:          "---------YYYYYYYYYYY",
-		release.CrossClusterStorage: "----------YYYYYYYYYY",
+		release.CrossClusterStorage: "----------YYYYYYY-YY",
 	} {
 		var got strings.Builder
 		for r := range release.All() {
