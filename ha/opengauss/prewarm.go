@@ -18,12 +18,17 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine/prewarm"
 	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // bufferQuery lists the shared buffers in the format of package prewarm. A table in segment storage has its blocks in
 // the numbered files that it shares with others.
 const bufferQuery = `SELECT concat(reldatabase, ',', reltablespace, ',', CASE WHEN segfileno > 0 THEN segfileno::oid ELSE relfilenode END, ',',
 relforknumber, ',', CASE WHEN segfileno > 0 THEN segblockno ELSE relblocknumber END, chr(10)) FROM pg_buffercache_pages() WHERE isvalid AND relforknumber >= 0`
+
+// olderBufferQuery is for 5.0, which does not report where the blocks of segment storage are.
+const olderBufferQuery = `SELECT concat(reldatabase, ',', reltablespace, ',', relfilenode, ',', relforknumber, ',', relblocknumber, chr(10))
+FROM pg_buffercache_pages() WHERE isvalid AND relforknumber >= 0`
 
 // warmer runs the task behind Config.PrewarmRate.
 type warmer struct {
@@ -80,7 +85,7 @@ func (pc *peerClient) prewarm(ctx context.Context, up ha.Upstream, pacer *prewar
 }
 
 func (pc *peerClient) listBuffers(ctx context.Context, up ha.Upstream) (prewarm.List, error) {
-	const timeout, blockSize, fileSize = 10 * time.Minute, 8 << 10, 1 << 30
+	const timeout, undefinedColumn = 10 * time.Minute, "42703"
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	cfg, err := pc.peerConfig(up)
@@ -93,7 +98,16 @@ func (pc *peerClient) listBuffers(ctx context.Context, up ha.Upstream) (prewarm.
 		return prewarm.List{}, err
 	}
 	defer conn.Close(ctx)
-	results := conn.Exec(ctx, bufferQuery)
+	list, err := queryBuffers(ctx, conn, bufferQuery)
+	if sqlstate.Is(err, undefinedColumn) {
+		return queryBuffers(ctx, conn, olderBufferQuery)
+	}
+	return list, err
+}
+
+func queryBuffers(ctx context.Context, conn *pgconn.PgConn, query string) (prewarm.List, error) {
+	const blockSize, fileSize = 8 << 10, 1 << 30
+	results := conn.Exec(ctx, query)
 	if !results.NextResult() {
 		return prewarm.List{}, errors.Join(ErrFormat, results.Close())
 	}
