@@ -24,25 +24,19 @@ import (
 // scratchSize is the size of a scratch volume. Its file is sparse, and the caller watches the free space.
 const scratchSize = 8 << 40
 
+// maxVolumePath is the length at which DSS cuts the path of a volume, also after resolving links (dss_diskgroup.c: dss_check_entry_path).
+const maxVolumePath = 63
+
 // StartScratch starts a server on empty volumes in [Options].Dir. Its groups have the same names as those of the
 // storage, because the links of tablespaces and the WAL contain those names.
 func (s *Storage) StartScratch(ctx context.Context, o Options) (*Server, error) {
-	// The path of a volume has at most 63 bytes, so DSS gets links in a directory with a short one.
-	links, err := os.MkdirTemp("/tmp", "gausskit-dss-")
+	dir, err := filepath.EvalSymlinks(o.Dir)
 	if err != nil {
 		return nil, err
 	}
-	server, err := s.startScratch(ctx, o, links)
-	if err != nil {
-		return nil, errors.Join(err, os.RemoveAll(links))
-	}
-	server.links = links
-	return server, nil
-}
-
-func (s *Storage) startScratch(ctx context.Context, o Options, links string) (*Server, error) {
-	if err := os.Chmod(links, 0o755); err != nil {
-		return nil, err
+	volume := func(i int) string { return filepath.Join(dir, strconv.Itoa(i)) }
+	if excess := len(volume(0)) - maxVolumePath; excess > 0 {
+		return nil, fmt.Errorf("DSS cannot use the volume %s; choose a backupVerify.dir whose path is at least %d bytes shorter", volume(0), excess)
 	}
 	ports, err := freeAddresses(3)
 	if err != nil {
@@ -62,9 +56,8 @@ func (s *Storage) startScratch(ctx context.Context, o Options, links string) (*S
 	}}
 	volumes := ""
 	groups := slices.Compact([]string{strings.TrimPrefix(s.Data, "+"), strings.TrimPrefix(s.WAL, "+")})
-	link := func(i int) string { return filepath.Join(links, strconv.Itoa(i)) }
 	for i, group := range groups {
-		volumes += group + ":" + link(i) + "\n"
+		volumes += group + ":" + volume(i) + "\n"
 	}
 	inst := fmt.Sprintf("INST_ID=0\nDSS_NODES_LIST=0:%s\nLSNR_PATH=%s\nSTORAGE_MODE=DISK\n_DISK_LOCK_FILE_PATH=%[2]s\n_SHM_KEY=%d\nDSS_CM_SO_NAME=libclient.so\n",
 		ports[0], home, key)
@@ -79,25 +72,21 @@ func (s *Storage) startScratch(ctx context.Context, o Options, links string) (*S
 		}
 	}
 	for i, group := range groups {
-		if err := (&Server{Storage: scratch, Options: o}).createGroup(ctx, group, link(i)); err != nil {
+		if err := (&Server{Storage: scratch, Options: o}).createGroup(ctx, group, volume(i)); err != nil {
 			return nil, fmt.Errorf("cannot create the scratch volume group %s: %w", group, err)
 		}
 	}
 	return scratch.Start(ctx, o)
 }
 
-func (s *Server) createGroup(ctx context.Context, group, link string) error {
-	file := filepath.Join(s.Home, group+".volume")
+func (s *Server) createGroup(ctx context.Context, group, file string) error {
 	if err := atomicfile.Write(file, nil, 0o600, s.Account.Owner); err != nil {
 		return err
 	}
 	if err := os.Truncate(file, scratchSize); err != nil {
 		return err
 	}
-	if err := os.Symlink(file, link); err != nil {
-		return err
-	}
-	return s.client().CreateGroup(ctx, group, link, 0)
+	return s.client().CreateGroup(ctx, group, file, 0)
 }
 
 // freeAddresses returns unused addresses on the loopback interface.

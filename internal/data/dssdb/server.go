@@ -46,7 +46,6 @@ type Server struct {
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
 	exited  chan struct{} // is closed when dssserver has exited
-	links   string        // the directory with the links to scratch volumes, if any
 }
 
 // Start starts a server on the volumes. It refuses unless the other hosts are known to run none, because two masters would
@@ -194,7 +193,6 @@ func (s *Server) Stop() {
 	}
 	s.cancel()
 	s.workers.Wait()
-	_ = os.RemoveAll(s.links) // the links take no space
 }
 
 // run runs a command of dsscmd that changes a volume group.
@@ -269,6 +267,17 @@ func (s *Server) Finish(ctx context.Context, files ...string) error {
 		}
 	}
 	return s.run(ctx, "rmdir", "-p", s.Data+"/"+restoringMark)
+}
+
+// Build replaces the database with a copy from the other cluster that the postgresql.conf of an instance names. It
+// also replaces the other files of that instance, which must be the next to start.
+func (s *Server) Build(ctx context.Context, dataDir string) error {
+	build := s.program(filepath.Join(s.Programs, "gs_ctl"), "build", "-D", dataDir, "-b", "cross_cluster_full", "-q")
+	build.Output = s.Log
+	if _, err := build.Run(ctx); err != nil {
+		return fmt.Errorf("gs_ctl build: %w; see %s", err, s.Log.Name())
+	}
+	return nil
 }
 
 // Put copies a local file to a new one in a volume group.
