@@ -133,7 +133,7 @@ type Config struct {
 	// FirstCopy, if set, replaces gs_ctl build for the first copy of a member without data, for example to restore a
 	// backup. It must fill DataDir, which exists and is empty, and the tablespaces with files of the server's user, or
 	// put the tar files of gs_basebackup there. It must stop writing as soon as ctx is done. The engine falls back to a build
-	// if FirstCopy fails, or if its result cannot follow the upstream. It needs Password, and cannot be used with DCF.
+	// if FirstCopy fails, or if its result cannot follow the upstream. It needs Password, and with DCF also an archive.
 	FirstCopy func(ctx context.Context, up ha.Upstream) error
 	// ArchiveCommand, if set, returns the restore_command, and its variables, that fetches the WAL which the result of
 	// FirstCopy lacks. It is not called if FirstCopy has written a recovery.conf with such a command.
@@ -252,9 +252,6 @@ func (c Config) Validate() error {
 	engine.ValidateVariables(c.Env, v.add)
 	savedwal.Validate(c.SavedWAL, c.DataDir, v.add)
 	restore.Validate(c.Restore, v.add)
-	if c.DCF && c.FirstCopy != nil {
-		v.add("FirstCopy", "not implemented for DCF")
-	}
 	v.path("RunDir", c.RunDir)
 	if c.DataDir == "/" {
 		v.add("DataDir", "\"/\" cannot be a data directory")

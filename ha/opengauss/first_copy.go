@@ -36,7 +36,7 @@ func (co *copier) fillOrBuild(ctx context.Context, permit custody.Permit, up ha.
 	}
 	failure := co.fill(ctx, up, source, spaces)
 	if failure == nil {
-		return uncertain(co.dir.MarkComplete())
+		return uncertain(co.finishFilled(ctx, up))
 	}
 	const timeout = 10 * time.Second // a server must not keep running on incomplete data
 	brief, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
@@ -49,6 +49,14 @@ func (co *copier) fillOrBuild(ctx context.Context, permit custody.Permit, up ha.
 		return err
 	}
 	return co.buildFull(ctx, permit, up, spaces)
+}
+
+// finishFilled marks the data as complete, and starts the server unless it runs already.
+func (co *copier) finishFilled(ctx context.Context, up ha.Upstream) error {
+	if err := co.dir.MarkComplete(); err != nil || !co.cfg.DCF {
+		return err
+	}
+	return co.launcher.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby)
 }
 
 // describe returns the system identifier and the WAL position of an upstream.
@@ -127,6 +135,9 @@ func (co *copier) fill(ctx context.Context, up ha.Upstream, source ha.Peer, spac
 		}
 	}
 	co.relations.forget()
+	if co.cfg.DCF {
+		return co.reachGroup(ctx, up, backup)
+	}
 	return co.catchUp(ctx, up, backup, source.LSN)
 }
 
@@ -139,6 +150,11 @@ func (co *copier) adaptBackup(ctx context.Context, up ha.Upstream) error {
 		return err
 	}
 	node := gsconf.NodeNameIn(co.conf.Path())
+	if co.cfg.DCF {
+		if err := co.removeSourceGroup(ctx); err != nil {
+			return err
+		}
+	}
 	if err := co.dir.RemoveSourceFiles(); err != nil {
 		return err
 	}

@@ -18,8 +18,16 @@ const dcfDataPath, dcfLogPath = "dcf_data_path", "dcf_log_path"
 
 // forgetGroup removes the source's DCF group from a backup. For a DCF node, it then provides the state that gs_initdb leaves.
 func (iz *initializer) forgetGroup(ctx context.Context) error {
+	if err := iz.removeSourceGroup(ctx); err != nil || !iz.cfg.DCF {
+		return err
+	}
+	return iz.dir.JoinGroup(iz.managed.parameters()[dcfDataPath], 0)
+}
+
+// removeSourceGroup removes the parameters and the files of the source's DCF node from a backup.
+func (in *instance) removeSourceGroup(ctx context.Context) error {
 	var copied []string
-	err := iz.conf.Edit(ctx, func(f *conf.File) error {
+	err := in.conf.Edit(ctx, func(f *conf.File) error {
 		for _, name := range []string{dcfDataPath, dcfLogPath} {
 			if s, set := f.Get(name); set {
 				copied = append(copied, s.Value)
@@ -33,8 +41,5 @@ func (iz *initializer) forgetGroup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := iz.dir.RemoveGroup(copied); err != nil || !iz.cfg.DCF {
-		return err
-	}
-	return iz.dir.BeginGroup(iz.managed.parameters()[dcfDataPath])
+	return in.dir.RemoveGroup(copied)
 }

@@ -132,7 +132,7 @@ func syncPath(path string) error {
 // openGauss has no timelines, so the archive can hold other WAL under the names of the backup's segments. The first
 // fetched segment must therefore contain the end of the local WAL.
 func (s *Standby) FetchWAL(ctx context.Context) (grown bool, err error) {
-	if s.WALCommand == "" || s.WALCommand == backupOnly {
+	if !s.HasArchive() {
 		return false, nil
 	}
 	j, size := s.job, s.job.segmentSize()
@@ -141,7 +141,7 @@ func (s *Standby) FetchWAL(ctx context.Context) (grown bool, err error) {
 		return false, err
 	}
 	const fewest = 16 // segments, so that a small volume makes progress too
-	for count := 0; count < fewest || !diskspace.WAL(j.DataDir).IsShortAfter(j.walDir(), uint64(size)); count, at = count+1, at+size {
+	for count := 0; count < fewest || !s.IsShortOfSpace(); count, at = count+1, at+size {
 		name := SegmentAt(1, at, size)
 		content, err := s.fetch(ctx, name, size)
 		if err != nil {
@@ -160,19 +160,44 @@ func (s *Standby) FetchWAL(ctx context.Context) (grown bool, err error) {
 	return grown, nil
 }
 
+// HasArchive reports whether FetchWAL has a command to run.
+func (s *Standby) HasArchive() bool { return s.WALCommand != "" && s.WALCommand != backupOnly }
+
+// IsShortOfSpace reports whether another segment would leave too little room for WAL.
+func (s *Standby) IsShortOfSpace() bool {
+	return diskspace.WAL(s.job.DataDir).IsShortAfter(s.job.walDir(), uint64(s.job.segmentSize()))
+}
+
+// End returns the end of the WAL that a replay of the backup would reach, or 0 if there is none.
+func (s *Standby) End(ctx context.Context) (ha.LSN, error) {
+	log, from, err := s.openWAL()
+	if err != nil {
+		return 0, err
+	}
+	sum, err := log.Scan(ctx, from)
+	return sum.End, err
+}
+
+// openWAL returns the local WAL, and the position at which the replay begins.
+func (s *Standby) openWAL() (*walfile.Log, ha.LSN, error) {
+	backup, err := readBackup(s.job.DataDir)
+	if err != nil {
+		return nil, 0, err
+	}
+	dir, err := walfile.Open(s.job.walDir(), s.job.Format)
+	if err != nil {
+		return nil, 0, err
+	}
+	return dir.Log(1, nil), cmp.Or(backup.redo, backup.checkpoint), nil
+}
+
 // localEnd returns the start of the segment with the last local record, and the length of that segment up to the end of the
 // record's header, which has its checksum. Without local WAL, it returns the segment in which the replay begins.
 func (s *Standby) localEnd(ctx context.Context, size ha.LSN) (segment ha.LSN, length int, err error) {
-	backup, err := readBackup(s.job.DataDir)
+	log, from, err := s.openWAL()
 	if err != nil {
 		return 0, 0, err
 	}
-	from := cmp.Or(backup.redo, backup.checkpoint)
-	dir, err := walfile.Open(s.job.walDir(), s.job.Format)
-	if err != nil {
-		return 0, 0, err
-	}
-	log := dir.Log(1, nil)
 	sum, err := log.Scan(ctx, from)
 	if err != nil || sum.End == 0 {
 		return from - from%size, 0, err

@@ -47,9 +47,10 @@ func isDCFDirectory(path string) bool {
 	})
 }
 
-// BeginGroup records that the database has applied no entry of a DCF log, as gs_initdb does (xlog.cpp: BootStrapXLOG).
-// It takes dcf_data_path, and fails if there is a log, whose entries the server would append to its WAL.
-func (d *Dir) BeginGroup(logDir string) error {
+// JoinGroup records the entry of a DCF log with which the database continues, as gs_ctl build does (backup.cpp:
+// UpdatePaxosIndexFile). With 0, the files are those of gs_initdb. JoinGroup takes dcf_data_path, and fails if there
+// is a log, whose entries the server would append to its WAL.
+func (d *Dir) JoinGroup(logDir string, entry uint64) error {
 	if logDir != "" && !filepath.IsAbs(logDir) {
 		logDir = d.Path(logDir)
 	}
@@ -61,9 +62,11 @@ func (d *Dir) BeginGroup(logDir string) error {
 		return fmt.Errorf("dcf_data_path %s has the log of another group; empty it", logDir)
 	}
 	// DCFData (dcf_data.h) has a version, two indexes and a checksum.
-	const size, checksumAt, version = 32, 24, 1
+	const size, appliedAt, retainedAt, checksumAt, version = 32, 8, 16, 24, 1
 	index := make([]byte, size)
 	binary.NativeEndian.PutUint32(index, version)
+	binary.NativeEndian.PutUint64(index[appliedAt:], max(entry, 1)-1)
+	binary.NativeEndian.PutUint64(index[retainedAt:], entry)
 	binary.NativeEndian.PutUint32(index[checksumAt:], crc32.Checksum(index[:checksumAt], crc32.MakeTable(crc32.Castagnoli)))
 	for _, name := range paxosFiles {
 		if err := d.Write(d.Path(name), index); err != nil {
