@@ -157,7 +157,7 @@ func statusAt(name string, c *Cluster, now time.Time, policy Policy) ClusterStat
 		m := &c.Members[i]
 		if m.Name == s.Primary {
 			s.Writable = m.Alive() && m.Status.Writable
-			s.Degraded, s.ExpectedOutage = degradationOf(m, s.Settings.Durability), c.expectedOutage(m)
+			s.Degraded, s.ExpectedOutage = degradationOf(m, s.Settings.Durability), c.expectedOutage(m, now.UnixNano())
 			s.Failover = c.forecast(m, now.UnixNano(), policy)
 			s.ExpectedOutage = s.ExpectedOutage.given(s.Failover)
 		}

@@ -46,15 +46,59 @@ func (c *Cluster) outlook(restart time.Duration) *outage.Cluster {
 }
 
 // expectedOutage returns nil if there is no estimate for the primary.
-func (c *Cluster) expectedOutage(primary *Member) *ExpectedOutage {
-	if s := &primary.Status; !primary.Alive() || !s.Writable || s.State != StatePrimary || s.RecoveryTime == 0 {
+func (c *Cluster) expectedOutage(primary *Member, wall int64) *ExpectedOutage {
+	s := &primary.Status
+	if !primary.Alive() || !s.Writable || !oneOf(s.State, StatePrimary, StateLeading) || s.RecoveryTime == 0 {
 		return nil
 	}
-	o, sessions := c.outlook(primary.Status.RecoveryTime), primary.Status.Usage.Connections
-	if e := (ExpectedOutage{outage.Seconds(o.HostLost(sessions)), outage.Seconds(o.ServerKilled(sessions))}); e != (ExpectedOutage{}) {
-		return &e
+	var hostLost, serverKilled time.Duration
+	switch a := c.Settings.Arbitration; {
+	case a.hasGroup():
+		hostLost = c.groupOutage(primary)
+		serverKilled = hostLost // the followers notice only the silence
+	case a.sharesData():
+		o := c.poolOutlook(primary, wall)
+		hostLost, serverKilled = o.HostLost(), o.ServerKilled()
+	default:
+		o := c.outlook(s.RecoveryTime)
+		hostLost, serverKilled = o.HostLost(s.Usage.Connections), o.ServerKilled(s.Usage.Connections)
 	}
-	return nil
+	if hostLost == 0 && serverKilled == 0 {
+		return nil
+	}
+	return &ExpectedOutage{outage.Seconds(hostLost), outage.Seconds(serverKilled)}
+}
+
+// groupOutage returns how long a DCF group would need to replace its leader, or 0 if the other nodes are no majority.
+func (c *Cluster) groupOutage(leader *Member) time.Duration {
+	votes, electable := 0, false
+	var replay time.Duration
+	for i := range c.Members {
+		m := &c.Members[i]
+		if m == leader || !m.Alive() || !m.Status.Running || !m.Status.Group.Majority {
+			continue
+		}
+		votes += m.Status.Group.Weight
+		if m.Status.Group.Role == GroupFollower { // any of them can win
+			electable, replay = true, max(replay, m.Status.RecoveryTime)
+		}
+	}
+	if !electable || votes < leader.Status.Group.quorum() {
+		return 0
+	}
+	return leader.Status.RecoveryTime + replay
+}
+
+// poolOutlook returns the input of the estimates on shared storage.
+func (c *Cluster) poolOutlook(primary *Member, wall int64) *outage.Pool {
+	set := c.Settings.WithDefaults()
+	succeeds := func(m *Member) bool { return m != primary && judgeSharing(c, m, false) == ReasonEligible }
+	automatic := !c.Paused() && !set.Approve && !c.failoverLimit(c.Settings, wall).refuses(Loss{Kind: LossSafe})
+	return &outage.Pool{
+		Restart: primary.Status.RecoveryTime, Paused: c.Paused(), Elects: automatic && c.has(succeeds),
+		Fences:       c.has(func(m *Member) bool { return succeeds(m) && !m.Status.Storage.CannotFence }),
+		RestartLimit: set.RestartLimit, TTL: set.TTL, Heartbeat: set.Heartbeat,
+	}
 }
 
 // given corrects the estimate for a lost host if the failover would be delayed or would not happen.

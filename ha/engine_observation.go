@@ -79,7 +79,7 @@ type Observation struct {
 	// this server lacks, or cannot tell from WAL that it has written itself. The member then counts as one that has lost WAL.
 	ConfirmedByOther LSN `json:"confirmedByOther,omitempty"`
 	// RecoveryTime estimates how long a standby needs to replay the WAL that it has received, or a
-	// primary to restart after a crash. It is 0 if unknown, and must not change on an idle server.
+	// primary to restart after a crash, or a DCF group to replace its leader. It is 0 if unknown, and must not change on an idle server.
 	RecoveryTime time.Duration `json:"recoveryTime,omitempty"`
 	// TimelineStart is where the server's timeline begins, or 0 if unknown.
 	TimelineStart LSN `json:"timelineStart,omitempty"`

@@ -137,18 +137,10 @@ func (a Arbitration) handOverSteps(from, to MemberID) []string {
 
 const noFailover = "the database elects its leader itself; if the majority is lost, use Admin.SetRunMode"
 
-// noFailover returns why a database that chooses its own primary accepts no failover.
-func (a Arbitration) noFailover() string {
-	if a == ArbitrationStorage {
-		return "another member takes over automatically when the primary is lost; to replace a running primary, request a switchover"
-	}
-	return noFailover
-}
-
-// noLeader returns why such a database accepts no switchover while it has no primary.
+// noLeader returns why a database that chooses its own primary accepts no switchover while it has no primary.
 func (a Arbitration) noLeader() string {
 	if a == ArbitrationStorage {
-		return "there is no primary to switch over from; another member takes over automatically"
+		return "there is no primary to switch over from; request a failover"
 	}
 	return "the group has no leader; if its majority is lost, use Admin.SetRunMode"
 }

@@ -221,7 +221,7 @@ func (d databaseArbiter) noteElected(txn *dcs.Txn, next *Reign) {
 	if d.c.RequestRev != 0 && q.Term < next.Term {
 		a := Answer{ID: q.ID, Code: AnswerDone, Term: next.Term, Primary: next.Holder}
 		if q.To != next.Holder && !d.c.promoting() {
-			a.Code, a.Why = AnswerFailed, fmt.Sprintf("the group has elected %s", next.Holder)
+			a.Code, a.Why = AnswerFailed, fmt.Sprintf("%s has become the primary instead", next.Holder)
 		}
 		d.c.end(k, txn, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev}, a)
 	}

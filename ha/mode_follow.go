@@ -384,7 +384,11 @@ func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, 
 // sourceStatus returns what a main standby publishes about the other cluster.
 func (rc *remoteCluster) sourceStatus() SourceStatus {
 	s, o := &rc.source, &rc.in.View.Obs
-	st := SourceStatus{Address: o.Address, Writable: s.Best.Writable && o.Address == s.Best.Address, Timeline: s.Told.Timeline, LSN: s.Told.LSN, Lost: s.LostWall}
+	followed := o.Address
+	if o.Storage != nil && o.Streaming && s.Best.Writable { // the server finds the other cluster's primary by itself
+		followed = s.Best.Address
+	}
+	st := SourceStatus{Address: followed, Writable: s.Best.Writable && followed == s.Best.Address, Timeline: s.Told.Timeline, LSN: s.Told.LSN, Lost: s.LostWall}
 	if o.LSN >= s.Told.LSN || s.EvenAt == 0 {
 		s.EvenAt = max(s.LookedAt, 1)
 	}

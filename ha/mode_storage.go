@@ -5,7 +5,6 @@ package ha
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/message/cause"
@@ -26,7 +25,7 @@ import (
 //   - Promote asks the primary's server to switch over to this one, and returns when this
 //     one accepts writes.
 //
-// Follow, Detach, Rejoin and SetSync are not called. Init is called only to restore a backup: on one member
+// Follow, Detach, Rejoin and SetSync are not called. Init is called only to restore a backup or to copy a source: on one member
 // of a new cluster, while Observe reports no data and the warning [AlarmRestoring].
 type StorageMember interface {
 	// FenceHost revokes write access from the host of another member's instance. It returns nil only
@@ -47,6 +46,8 @@ type Attachment struct {
 	// Fenced is true if the host was seen to have no write access. It is false if that could not be
 	// determined.
 	Fenced bool `json:"fenced,omitempty"`
+	// CannotFence is true if the member cannot revoke another host's write access. In a status, it is false with a [Fencer].
+	CannotFence bool `json:"cannotFence,omitempty"`
 	// Dual is true if the servers are configured as one of two clusters that can follow each other.
 	Dual bool `json:"dual,omitempty"`
 	// Follows is true if the storage marks its database as belonging to a standby cluster.
@@ -204,7 +205,7 @@ func (d storageArbiter) outside() bool {
 	if d.server.fresh() && (!o.Running || o.Storage.fenced()) {
 		return true
 	}
-	if (d.runsInWrongRole() && !d.madeMainStandby()) || d.halts() || d.stopsWithCluster() {
+	if (d.runsInWrongRole() && !d.madeMainStandby()) || d.halts() || d.stopsWithCluster() || d.isDeposed() {
 		return true
 	}
 	listIsCurrent := d.session.recordsLoaded && d.store.awaitedRev == 0 && !d.store.needsReload && !d.inProgress(ActResources)
@@ -246,7 +247,7 @@ func (d storageArbiter) dutyStorageStarting() {
 		d.setProblem(cause.NoStorageShadow, "shadow mode does not support clusters on shared storage; remove Shadow from the configuration")
 	case !d.in.Self.CanShare:
 		d.setProblem(cause.NoStorageEngine, "the cluster's settings have Arbitration shared storage, which this member's engine does not support")
-	case awaitsRestore && d.c.Identity.SystemID != "":
+	case awaitsRestore && d.c.Identity.SystemID != "" && (d.in.Self.Source == nil || d.in.Self.CanInit):
 		d.setProblem(cause.EarlierRecords, "the storage waits for a restore, but the store has the records of an earlier database; run gausskit forget")
 	case awaitsRestore && d.in.Self.CanInit:
 		d.createDatabase()
@@ -301,6 +302,7 @@ func (d storageArbiter) dutySharing() {
 		d.remote.seek(d.c.Following.Addresses)
 	}
 	switch {
+	case d.refuseFailover(), d.isDeposed():
 	case d.state == StateStandby:
 		d.considerLead(GroupStatus{})
 	case d.reigns() && d.c.RequestRev != 0 && d.c.Request.Kind >= RequestFollow:
@@ -351,128 +353,12 @@ func (d storageArbiter) enter(s State, why Trigger) {
 	if d.server.silentSince != 0 || d.in.View.Obs.Storage.fenced() {
 		d.stopper.skipCheckpoint() // the server would be unable to write a checkpoint
 	}
+	if d.isDeposed() {
+		d.stopper.skipCheckpoint() // a failover does not wait for the old primary
+	}
 	if d.c.turning() && !d.chosen() {
 		d.stopper.skipCheckpoint() // the server has nothing to write, and all other members are waiting for it
 	}
-}
-
-// dutyJoining stops any running server, registers the member, and starts its server. Each start
-// gets its own version of the list entry, so that a delayed list change or fencing result for an
-// earlier start does not affect the new start.
-//
-// No server can start while the master dssserver is dead. So this member first removes any lost
-// member that holds a lock, unless a running member can do that.
-func (d storageArbiter) dutyJoining() {
-	s, o := d.storageMemory, &d.in.View.Obs
-	lost := d.blockingMember()
-	if d.stopper.stopped && d.inProgress(ActStart) && d.startIsFutile(lost) {
-		d.stopper.forgetStop() // abort a start that is hung or taking too long
-	}
-	if !d.stopper.stopped {
-		s.Begun = false
-		d.stopper.stop(false) // also stops anything left over from an earlier start
-		return
-	}
-	if !d.server.fresh() {
-		return
-	}
-	if o.Running {
-		d.stopper.forgetStop() // the server was fenced, or another program started it
-		d.decideAgain()
-		return
-	}
-	d.job.advance()
-	if d.session.revision == 0 || !d.session.recordsLoaded {
-		return
-	}
-	if d.c.turning() {
-		d.dutyTurning()
-		return
-	}
-	if d.c.Pause.Stopped {
-		if d.place() != nil {
-			d.deregister()
-		}
-		return
-	}
-	x, first := d.place(), d.wouldBeFirst()
-	if first {
-		d.remote.watchPartner()
-	}
-	switch {
-	case d.isStandbyCluster() && !d.in.Self.CanFollow:
-		d.setProblem(cause.CannotFollow, "the cluster follows another one, and this member's engine cannot start its server in standby cluster mode")
-	case d.followsByOther():
-		d.setProblem(cause.StorageNotTaken, "another tool has made the storage follow another cluster: promote it with that tool, or forget this cluster and start its managers as a standby cluster")
-		if x != nil && d.givesUp() {
-			d.deregister() // a server that has kept running shows that no tool was at work; see madeMainStandby
-		}
-	case first && !d.remote.isRecent(d.remote.source.LookedAt):
-	case first && d.remote.source.Best.Writable:
-		d.setProblem(cause.Replaced,
-			fmt.Sprintf("%s at %s has replaced this cluster and accepts writes, so no server is started here", d.c.Partner.Cluster, d.remote.source.Best.Address))
-	case x != nil && d.givesUp():
-		d.deregister()
-	case d.engine.mustNotStartServer(), !d.leaseSure(), !d.engine.ready():
-	case x == nil, s.Mine == 0, x.Since != s.Mine, x.Fencing:
-		d.register(ResourceOffline)
-	case lost != nil:
-		d.expel(lost)
-	case d.now < s.At:
-		d.wakeAt(s.At)
-	case d.store.ready():
-		s.Mine = 0
-		s.Begun = false
-		s.Answered = false
-		s.Starts++
-		s.At = d.now.Add(min(d.set.Heartbeat/10<<min(s.Starts, 10), d.set.RejoinAfter))
-		d.engine.start(Action{Mode: StartStandby, Following: d.isStandbyCluster(), Limit: d.set.PromoteLimit})
-	}
-}
-
-// startIsFutile reports whether the start in progress cannot succeed or is no longer wanted. The
-// argument is the failed member that is blocking the start, or nil if there is none.
-func (d storageArbiter) startIsFutile(lost *ResourceInstance) bool {
-	allStop := d.c.turning() || d.c.Pause.Stopped
-	return lost != nil || (d.place() != nil && d.givesUp()) || allStop
-}
-
-// givesUp reports whether this member, whose server is stopped, should leave the storage's member
-// list. It should leave if it holds the database lock, its server has not restarted in time, and
-// another member can become primary. A member without the lock does not block other members.
-func (d storageArbiter) givesUp() bool {
-	s := d.storageMemory
-	switch {
-	case d.c.holdsRoles():
-		return false
-	case d.inDowntime():
-		return true
-	case !d.chosen(), !d.others():
-		return false
-	}
-	down := d.server.downSince
-	if down == 0 {
-		down = d.since
-	}
-	return d.reached(down.Add(d.jobStatus.restartLimit())) || s.Barren || d.server.silentSince != 0 || d.in.View.Health.Unfit != ""
-}
-
-// dutyDeregistering stops the server, removes this member from the storage's member list, and then
-// ends the session.
-func (d storageArbiter) dutyDeregistering() {
-	if !d.stopper.stopped && !d.server.otherDatabase() {
-		d.stopper.stop(true)
-		return
-	}
-	limit := d.since.Add(d.set.SwitchoverLimit)
-	if d.place() != nil && d.session.revision != 0 && !d.server.otherDatabase() && d.now < limit {
-		d.wakeAt(limit)
-		if d.server.fresh() && !d.in.View.Obs.Running {
-			d.deregister()
-		}
-		return
-	}
-	d.dutyStopping()
 }
 
 func (d storageArbiter) absorb(o *Outcome) {
@@ -500,6 +386,7 @@ func (d storageArbiter) absorb(o *Outcome) {
 // status adds this member's state while the cluster switches between the primary and standby roles.
 func (d storageArbiter) status(st *MemberStatus) {
 	d.databaseArbiter.status(st)
+	st.Storage.CannotFence = st.Storage.CannotFence && d.in.Self.Fence == FenceNone
 	st.CanFollow = d.in.Self.CanFollow && st.Storage.Dual
 	if d.halted() {
 		st.Halted = d.c.Request.ID

@@ -135,7 +135,7 @@ func (d storageArbiter) deregister() {
 		r.End = d.in.View.Obs.LSN
 		r.Exact = true
 		r.Failure = FailureNone
-		if d.state == StateJoining && !d.inDowntime() && !d.c.Pause.Stopped {
+		if d.state == StateJoining && !d.inDowntime() && !d.c.Pause.Stopped && !d.isDeposed() {
 			r.Failure, r.Lost = FailureCrash, true
 			if d.server.silentSince != 0 {
 				r.Failure = FailureHang
@@ -180,7 +180,8 @@ func (d storageArbiter) keepList() {
 	if d.problemCode == cause.StorageNotFenced && !slices.ContainsFunc(d.c.DMS.Instances, func(x ResourceInstance) bool { return x.Fencing }) {
 		d.clearProblem() // the lost member has returned or has been removed
 	}
-	if (d.c.holdsRoles() && !d.resumesAfterStop()) || !d.leaseSure() || d.inDowntime() {
+	held := (d.c.holdsRoles() && !d.resumesAfterStop()) || d.inDowntime()
+	if (held && d.failoverTarget() != d.in.Self.Name) || !d.leaseSure() {
 		return
 	}
 	lost := d.c.DMS.Holder(LockReformer)
@@ -252,6 +253,9 @@ func (d storageArbiter) succeed(lost *ResourceInstance) {
 	if d.state != StateJoining && l.dms.Give(LockReformer, d.place().ID) {
 		next, r := d.nextStorageTerm(d.successionCause()), &d.c.Reign
 		d.nameCause(&next)
+		if q := &d.c.Request; d.c.failsOver() {
+			next.Cause, next.Actor, next.Why = causeFailover, q.By, q.Why
+		}
 		next.Fenced = FenceStorage // unless the previous lock holder left voluntarily, it was fenced and removed
 		if lost == nil && (r.Term == 0 || r.Released || r.Holder == next.Holder) {
 			next.Fenced = FenceStopped
@@ -349,11 +353,15 @@ func (d storageArbiter) successors() *Election {
 		e.Verdicts = append(e.Verdicts, Verdict{Member: m.Name, Reason: reason, Timeline: m.Status.Timeline, LSN: m.Status.LSN})
 	}
 	slices.SortStableFunc(able, func(a, b *Member) int { return cmp.Compare(b.Status.Tags.Priority, a.Status.Tags.Priority) })
+	target := d.failoverTarget()
+	if target != "" {
+		able = []*Member{d.c.Member(target)}
+	}
 	rank := slices.IndexFunc(able, func(m *Member) bool { return m.Name == d.in.Self.Name })
 	if len(able) > 0 {
 		e.Chosen = able[0].Name
 	}
-	if rank < 0 || d.in.View.Health.Unfit != "" {
+	if rank < 0 || (d.in.View.Health.Unfit != "" && target == "") {
 		e.Hold = HoldNoCandidate
 		return e
 	}
@@ -364,7 +372,7 @@ func (d storageArbiter) successors() *Election {
 	if d.c.Reign.Term == 0 {
 		turn = turn.Add(d.set.ElectionWait) // a better candidate may still be starting
 	}
-	if d.now < turn {
+	if d.now < turn && target == "" {
 		e.Hold, e.Until = HoldTurn, turn
 	}
 	return e

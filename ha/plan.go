@@ -210,8 +210,12 @@ func (p *Plan) switchoverSteps(primary, target MemberID, term Term) {
 }
 
 func (p *Plan) planFailover(c *Cluster, policy Policy) {
-	if c.Settings.Arbitration.databaseElects() {
-		p.Refused = c.Settings.Arbitration.noFailover()
+	if c.Settings.Arbitration.sharesData() {
+		p.planStorageFailover(c)
+		return
+	}
+	if c.Settings.Arbitration.hasGroup() {
+		p.Refused = noFailover
 		return
 	}
 	if c.FollowingRev != 0 {

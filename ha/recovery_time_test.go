@@ -128,3 +128,51 @@ func TestStatusHasExpectedOutage(t *testing.T) {
 		t.Errorf("ExpectedOutage = %+v for a primary without an estimate, want none", got)
 	}
 }
+
+// electedBy turns the cluster of estimating into one whose database chooses the primary m1.
+func electedBy(a ha.Arbitration) *ha.Cluster {
+	c := estimating().View.Cluster
+	c.Settings = ha.Settings{Arbitration: a, TTL: 5 * time.Second, Heartbeat: time.Second}
+	for i := range c.Members {
+		m := &c.Members[i]
+		m.Status.RecoveryTime = 0
+		m.Status.Group = ha.GroupStatus{Role: ha.GroupFollower, Majority: true, Weight: 1, Total: 3}
+		c.DMS.Instances = append(c.DMS.Instances, ha.ResourceInstance{Name: m.Name, Status: ha.ResourceOnline})
+	}
+	leader := &c.Member("m1").Status
+	leader.State, leader.Group.Role, leader.RecoveryTime = ha.StateLeading, ha.GroupLeader, 2300*time.Millisecond
+	return c
+}
+
+func TestExpectedOutageWhereTheDatabaseElects(t *testing.T) {
+	standbys := func(change func(*ha.MemberStatus)) func(*ha.Cluster) {
+		return func(c *ha.Cluster) {
+			change(&c.Member("m2").Status)
+			change(&c.Member("m3").Status)
+		}
+	}
+	for name, tt := range map[string]struct {
+		arbitration            ha.Arbitration
+		change                 func(*ha.Cluster)
+		hostLost, serverKilled float64
+	}{
+		"DCF":                    {ha.ArbitrationDCF, func(*ha.Cluster) {}, 2.3, 2.3},
+		"DCF with a backlog":     {ha.ArbitrationDCF, replays("m3", time.Second), 3.3, 3.3},
+		"DCF without a spare":    {ha.ArbitrationDCF, func(c *ha.Cluster) { c.Member("m2").Status.Running = false }, 0, 0},
+		"pool":                   {ha.ArbitrationStorage, func(*ha.Cluster) {}, 8, 4.8},
+		"pool without a restart": {ha.ArbitrationStorage, func(c *ha.Cluster) { c.Settings.RestartLimit = ha.AtOnce }, 8, 3.5},
+		"pool with approval":     {ha.ArbitrationStorage, func(c *ha.Cluster) { c.Settings.Approve = true }, 0, 4.8},
+		"pool that cannot fence": {ha.ArbitrationStorage, standbys(func(s *ha.MemberStatus) { s.Storage.CannotFence = true }), 0, 4.8},
+		"pool without a standby": {ha.ArbitrationStorage, standbys(func(s *ha.MemberStatus) { s.Running = false }), 0, 4.8},
+	} {
+		c := electedBy(tt.arbitration)
+		tt.change(c)
+		var got ha.ExpectedOutage
+		if o := ha.StatusOf("c1", c).ExpectedOutage; o != nil {
+			got = *o
+		}
+		if want := (ha.ExpectedOutage{HostLostSeconds: tt.hostLost, ServerKilledSeconds: tt.serverKilled}); got != want {
+			t.Errorf("%s: ExpectedOutage = %+v, want %+v", name, got, want)
+		}
+	}
+}

@@ -161,7 +161,8 @@ func checkOwner(in *ha.Input, a *ha.Action, c *ha.Cluster, next *ha.Resource) er
 		if was != nil && next.Instance(was.ID) != nil {
 			return fmt.Errorf("M4: the lock is taken from %s, which is still in the member list", was.Name)
 		}
-		paused := c.PauseRev != 0 && !c.Pause.Starting
+		requested := c.RequestRev != 0 && c.Request.Kind == ha.RequestFailover && c.Request.To == is.Name
+		paused := c.PauseRev != 0 && !c.Pause.Starting && !requested
 		if is.Name != in.Self.Name || is.Fencing || is.Status != ha.ResourceOnline || paused {
 			return fmt.Errorf("M4: the lock is given to the ineligible member %s: %+v", is.Name, is)
 		}

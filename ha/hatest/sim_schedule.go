@@ -269,6 +269,7 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 			g.storageFault()
 		}
 		g.sites(seed)
+		g.storageFailovers(seed)
 		slices.SortStableFunc(g.steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 		return g.steps
 	}

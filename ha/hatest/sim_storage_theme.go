@@ -64,6 +64,14 @@ func (g *generator) storageTheme() {
 	}
 }
 
+// storageFailovers requests failovers at any moment. It has its own random source.
+func (g *generator) storageFailovers(seed uint64) {
+	d := dice{seed: mix(seed ^ 0xfa110)}
+	for range d.below(3) {
+		g.add(d.between(time.Second, faultTime), "failover %s", d.pick("", "standby", "m1", "m2", "m3 force"))
+	}
+}
+
 // sites moves the primary role between two sites, at both convenient and inconvenient moments. It
 // has its own random source.
 func (g *generator) sites(seed uint64) {

@@ -27,14 +27,15 @@ func (mc *managedConfig) admit(ctx context.Context, strict bool) error {
 		return err
 	}
 	a := gsconf.Admission{User: mc.user(), Clients: clients, Strict: strict, Dismissed: mc.closeCrossChannels}
-	if mc.shared != nil {
-		return mc.conf.Admit(ctx, a)
-	}
 	admitted, err := mc.admittedServers()
 	if err != nil {
 		return err
 	}
-	for _, p := range slices.Concat(mc.cfg.Peers, admitted, []Peer{mc.cfg.self()}) {
+	members := slices.Concat(mc.cfg.Peers, admitted, []Peer{mc.cfg.self()})
+	if mc.shared != nil { // the channels are parameters, and the pool's own members need no rules
+		members, a.Dismissed = admitted, func(context.Context, []string) error { return nil }
+	}
+	for _, p := range members {
 		host, err := netip.ParseAddr(p.Host)
 		if err != nil {
 			return err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/internal/outage"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
@@ -165,6 +166,7 @@ func (mo *monitor) observeLeader(ctx context.Context, o *ha.Observation) error {
 	}
 	o.Group = mo.managed.group(p.Info)
 	o.Writable = o.Group.Role == ha.GroupLeader
+	o.RecoveryTime = outage.Election(p.Info.ElectionTimeout)
 	return nil
 }
 

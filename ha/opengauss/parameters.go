@@ -131,7 +131,7 @@ func (mc *managedConfig) writeParameters(ctx context.Context, next map[string]st
 			return nil
 		}))
 	}
-	if err := mc.conf.RecordParameters(next); err != nil {
+	if err := mc.conf.RecordParameters(mc.withDual(next)); err != nil {
 		return nil, errors.Join(err, undo())
 	}
 	return undo, nil
@@ -140,6 +140,7 @@ func (mc *managedConfig) writeParameters(ctx context.Context, next map[string]st
 // editParameters sets the parameters in a file, and restores the lines of those that are no longer
 // configured. It rejects values that package conf knows to prevent the server from starting.
 func (mc *managedConfig) editParameters(f *conf.File, next map[string]string, written []string) error {
+	next = mc.withDual(next)
 	want, err := mc.isolatedValues(next)
 	if err != nil {
 		return err

@@ -22,9 +22,9 @@ type recoveryMeter struct {
 	meter outage.Meter
 }
 
-// addRecoveryTime adds the estimate to the observation of a server that responds. A DCF group has its own elections.
+// addRecoveryTime adds the estimate to the observation of a server that responds.
 func (mo *monitor) addRecoveryTime(ctx context.Context, pid int, o *ha.Observation) {
-	if mo.cfg.DCF {
+	if mo.cfg.DCF && o.Role == ha.RolePrimary { // observeLeader has the estimate
 		return
 	}
 	delay, _ := givenParameters(mo.managed.parameters()).number("recovery_min_apply_delay")
@@ -36,7 +36,25 @@ func (mo *monitor) addRecoveryTime(ctx context.Context, pid int, o *ha.Observati
 		control, _ := mo.control.read(ctx) // 0 means no estimate
 		s.From = control.Redo
 	}
-	r := &mo.recovery
+	mo.recovery.add(s, o)
+}
+
+// addRecoveryTime adds the estimate to the observation of a primary on shared storage. Its standbys have no WAL to replay.
+func (e *SharedEngine) addRecoveryTime(ctx context.Context, pid int, o *ha.Observation) {
+	if !o.Writable {
+		return
+	}
+	from := e.readRedo()
+	end, err := e.db.watch.WritePosition(ctx)
+	if err != nil { // the next observation repeats the query
+		return
+	}
+	const segment = 1 << 30
+	e.db.monitor.recovery.add(outage.Sample{Gauss: true, Process: pid, End: end, From: from, Buffers: math.MaxInt64, Segment: segment}, o)
+}
+
+// add records a sample, and adds the resulting estimate to an observation.
+func (r *recoveryMeter) add(s outage.Sample, o *ha.Observation) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.once.Do(func() { r.clock = monotime.Start() })

@@ -31,7 +31,7 @@ import (
 // respool plans their creation.
 type SharedConfig struct {
 	// Config describes the database instance. Peers, DCF and InitOptions are not used. The engine changes
-	// postgresql.conf and pg_hba.conf only for Parameters, Listen and Access. The server's Unix socket is created in RunDir
+	// postgresql.conf and pg_hba.conf only for Parameters, Listen, Access and OtherCluster. The server's Unix socket is created in RunDir
 	// unless that file sets another directory.
 	Config Config
 	// DSS runs dsscmd for the member's dssserver; Path and Home are required. dssserver must be in
@@ -114,6 +114,9 @@ func NewShared(cfg SharedConfig) (*SharedEngine, error) {
 		e.cfg.SystemID = e.readSystemID
 	}
 	e.stored = e.readStored
+	if db.shared.dual, err = e.dualParameters(); err != nil {
+		return nil, errors.Join(fmt.Errorf("opengauss: OtherCluster: %w", err), db.Close())
+	}
 	return e, nil
 }
 
@@ -147,7 +150,7 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	if o.Data, err = e.db.dataState(); err != nil {
 		return o, e.db.failed("observe", err)
 	}
-	o.Storage = &ha.Attachment{Instance: e.cfg.Instance}
+	o.Storage = &ha.Attachment{Instance: e.cfg.Instance, CannotFence: e.cfg.Unfenced}
 	var problems []string
 	note := func(what string, err error) {
 		if err != nil {
@@ -182,6 +185,7 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 			e.db.seen.keep(srv.PID, o)
 			e.addInspection(srv.PID, &o)
 			e.observeRestart(ctx, srv.PID, &o)
+			e.addRecoveryTime(ctx, srv.PID, &o)
 		} else if answered, _ := e.db.seen.phase(srv.PID); !answered {
 			err = fmt.Errorf("%w%s", err, e.db.startFailure())
 		}
@@ -247,7 +251,7 @@ func (e *SharedEngine) observeLog(ctx context.Context, o *ha.Observation) error 
 	if err != nil {
 		return err
 	}
-	o.Timeline = uint32(p.Term)
+	o.Timeline = max(uint32(p.Term), firstTerm) // a primary that has replayed nothing reports 0
 	o.LSN = max(p.Received, p.Applied)
 	o.Applied = p.Applied
 	if o.Role == ha.RolePrimary {

@@ -27,6 +27,7 @@ import (
 type storedControl struct {
 	systemID uint64
 	state    ControlState
+	redo     ha.LSN    // of the last checkpoint
 	last     LogRecord // the last WAL record that the file refers to
 	follows  bool      // the database belongs to a standby cluster
 	together int       // number of members that took part in the last DMS reform
@@ -105,19 +106,26 @@ func (e *SharedEngine) readSystemID() (id uint64, err error) {
 }
 
 // readTogether returns how many members took part in the last reform, or 0 if that is unknown.
-func (e *SharedEngine) readTogether() int {
+func (e *SharedEngine) readTogether() int { return e.peekControl().together }
+
+// readRedo returns where a crash recovery would begin, or 0 if that is unknown.
+func (e *SharedEngine) readRedo() ha.LSN { return e.peekControl().redo }
+
+// peekControl returns the parts of pg_control that are readable.
+func (e *SharedEngine) peekControl() (c storedControl) {
 	g, err := e.openGroup(dms.ParamDataVG, dms.ParamVG)
 	if err != nil {
-		return 0
+		return c
 	}
 	defer g.Close()
 	b, err := readControlFile(g.FS())
 	if err != nil {
-		return 0
+		return c
 	}
-	var c storedControl
-	c.parseReform(b[controlSize:])
-	return c.together
+	if _, _, _, err := c.parse(b); err != nil {
+		c.parseReform(b[controlSize:])
+	}
+	return c
 }
 
 // SystemIDOnVolume returns the system identifier of the database stored in a DSS volume group,
@@ -172,7 +180,7 @@ func readControlFile(dir fs.FS) (b []byte, err error) {
 // parse decodes the remaining control data returned by readControlFile. It returns the start of the
 // last checkpoint, the minimum recovery point and the WAL segment size.
 func (c *storedControl) parse(b []byte) (checkpoint, least ha.LSN, segment uint64, err error) {
-	const atState, atCheckpoint, atMin, atSegment, atSum = 20, 32, 136, 204, 224
+	const atState, atCheckpoint, atRedo, atMin, atSegment, atSum = 20, 32, 48, 136, 204, 224
 	u32 := func(at int) uint32 { return binary.LittleEndian.Uint32(b[at:]) }
 	if sum := crc32.Checksum(b[:atSum], crc32.MakeTable(crc32.Castagnoli)); sum != u32(atSum) {
 		return 0, 0, 0, fmt.Errorf("pg_control: %w", ErrChecksum)
@@ -182,6 +190,7 @@ func (c *storedControl) parse(b []byte) (checkpoint, least ha.LSN, segment uint6
 	if n := u32(atState); n < uint32(len(states)) {
 		c.state = states[n]
 	}
+	c.redo = ha.LSN(binary.LittleEndian.Uint64(b[atRedo:]))
 	c.parseReform(b[controlSize:])
 	segment = uint64(u32(atSegment))
 	if segment < walPage || segment > 1<<32 || segment&(segment-1) != 0 {

@@ -6,6 +6,7 @@ package opengauss
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/gausskit/gausskit/dms"
@@ -13,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/replconn"
 )
 
 // This file handles two clusters on separate storage, where the second receives the first's WAL;
@@ -56,6 +58,43 @@ func (e *SharedEngine) dualMode() (dualMode, error) {
 		}
 	}
 	return dualNone, nil
+}
+
+// dualParameters returns the parameters with which the server replicates with Config.OtherCluster. The mode needs a restart.
+func (e *SharedEngine) dualParameters() (map[string]string, error) {
+	others := e.db.managed.otherCluster()
+	if len(others) == 0 {
+		return nil, nil
+	}
+	values := map[string]string{}
+	local, err := e.db.cfg.self().endpoint()
+	if err != nil {
+		return nil, err
+	}
+	for i, p := range others {
+		remote, err := p.endpoint()
+		if err != nil {
+			return nil, err
+		}
+		channel := replconn.Channel{
+			Local:  replconn.Endpoint{Host: local.Host, Port: local.Port},
+			Remote: replconn.Endpoint{Host: remote.Host, Port: remote.Port},
+		}
+		values[crossPrefix+strconv.Itoa(i+1)] = channel.String()
+	}
+	if mode, _ := e.dualMode(); mode == dualArray { // every observation reports an unreadable file
+		return values, nil
+	}
+	values["synchronous_standby_names"] = "" // otherwise, commits would wait for the other cluster (syncrep.cpp: SyncRepWaitForLSN)
+	switch programs := e.db.programs.current(); {
+	case programs.Knows(dms.ParamDisasterMode):
+		values[dms.ParamDisasterMode] = string(dualStream)
+	case programs.Knows("ss_stream_cluster"):
+		values["ss_stream_cluster"] = "on"
+	default:
+		return nil, fmt.Errorf("release %s cannot stream WAL between clusters on shared storage", programs.Release)
+	}
+	return values, nil
 }
 
 // StartFollowing is like Start, but starts the servers as members of a standby cluster.

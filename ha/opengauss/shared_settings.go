@@ -10,12 +10,23 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// On shared storage the engine has no settings or rules of its own. It writes only those that it is given, and
-// leaves the files alone while there are none.
+// On shared storage the engine has settings and rules of its own only for Config.OtherCluster. Otherwise it writes those
+// that it is given, and leaves the files alone while there are none.
 
 // sharedMode is set in the instance of a SharedEngine.
 type sharedMode struct {
-	listen string // Config.Listen, without its default
+	listen string            // Config.Listen, without its default
+	dual   map[string]string // the parameters for Config.OtherCluster
+}
+
+// withDual adds the parameters for another cluster on shared storage, if there is one.
+func (in *instance) withDual(parameters map[string]string) map[string]string {
+	if in.shared == nil || len(in.shared.dual) == 0 {
+		return parameters
+	}
+	all := maps.Clone(in.shared.dual)
+	maps.Copy(all, parameters)
+	return all
 }
 
 // values returns the settings to write for the given parameters.
@@ -60,12 +71,12 @@ func (e *SharedEngine) Review(ctx context.Context, parameters map[string]string,
 // hasParameters reports whether there are parameters to write or to remove.
 func (e *SharedEngine) hasParameters() bool {
 	written, err := e.db.conf.WrittenParameters()
-	return err != nil || len(written) > 0 || len(e.db.shared.values(e.db.managed.parameters())) > 0
+	return err != nil || len(written) > 0 || len(e.db.shared.values(e.db.withDual(e.db.managed.parameters()))) > 0
 }
 
 // hasRules reports whether there are rules to write or to remove.
 func (e *SharedEngine) hasRules() bool {
-	return len(e.db.managed.accessRules()) > 0 || e.db.conf.HasClientRules()
+	return len(e.db.managed.accessRules()) > 0 || len(e.db.shared.dual) > 0 || e.db.conf.HasClientRules() || e.db.conf.HasMemberRules(e.db.user())
 }
 
 // writeSettings writes the parameters and the rules before a start.

@@ -190,7 +190,7 @@ func (pc *peerClient) askSource(ctx context.Context, address string) (ha.Peer, h
 		return ha.Peer{}, 0, err
 	}
 	p := ha.Peer{
-		Address: address, SystemID: id, Timeline: uint32(at.Term), LSN: max(at.Received, at.Applied),
+		Address: address, SystemID: id, Timeline: max(uint32(at.Term), firstTerm), LSN: max(at.Received, at.Applied),
 		Writable: s.Role == ha.RolePrimary || s.Role == ha.RoleNormal,
 	}
 	if p.Writable {

@@ -14,7 +14,7 @@ import (
 
 // Admission lists the connections that pg_hba.conf must allow.
 type Admission struct {
-	Hosts   []netip.Addr // hosts of the members of both clusters; none if the engine keeps no rules for them
+	Hosts   []netip.Addr // hosts of the members of both clusters
 	User    string       // database user that the engines log in as
 	Clients []string     // client rules, in order
 
@@ -91,24 +91,39 @@ func (c *Files) rulesFor(host netip.Addr, engineUser string) []conf.HBARule {
 // a.Hosts. It looks for the pair of rules that Admit writes for each host, so it also finds rules
 // written by an earlier release or copied along with the data.
 func (c *Files) dismiss(ctx context.Context, h *conf.HBA, a Admission) error {
-	if len(a.Hosts) == 0 {
-		return nil
+	var dismissed []string
+	for _, host := range c.admittedHosts(h, a.User) {
+		if slices.Contains(a.Hosts, host) {
+			continue
+		}
+		for _, r := range c.rulesFor(host, a.User) {
+			h.Remove(r)
+		}
+		dismissed = append(dismissed, host.String())
 	}
+	return a.Dismissed(ctx, dismissed) // do this first, because the rules identify the channels
+}
+
+// admittedHosts returns the hosts that have the pair of rules of a member.
+func (c *Files) admittedHosts(h *conf.HBA, engineUser string) (hosts []netip.Addr) {
 	rules := h.Rules()
 	has := func(want conf.HBARule) bool {
 		return slices.ContainsFunc(rules, func(r conf.HBARule) bool { return r.String() == want.String() })
 	}
-	var dismissed []string
 	for _, r := range rules {
 		network, err := netip.ParsePrefix(r.Address.Text)
-		if err != nil || slices.Contains(a.Hosts, network.Addr()) {
+		if err != nil || slices.Contains(hosts, network.Addr()) {
 			continue
 		}
-		if pair := c.rulesFor(network.Addr(), a.User); len(pair) == 2 && has(pair[0]) && has(pair[1]) {
-			h.Remove(pair[0])
-			h.Remove(pair[1])
-			dismissed = append(dismissed, network.Addr().String())
+		if pair := c.rulesFor(network.Addr(), engineUser); len(pair) == 2 && has(pair[0]) && has(pair[1]) {
+			hosts = append(hosts, network.Addr())
 		}
 	}
-	return a.Dismissed(ctx, dismissed) // do this first, because the rules identify the channels
+	return hosts
+}
+
+// HasMemberRules reports whether pg_hba.conf admits the host of a member. An unreadable file admits none.
+func (c *Files) HasMemberRules(engineUser string) bool {
+	h, err := conf.OpenHBA(c.Dir.Path(gsdata.HBAFile))
+	return err == nil && len(c.admittedHosts(h, engineUser)) > 0
 }
