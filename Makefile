@@ -34,7 +34,7 @@ ci: ## run the stages of CI, or only STAGES
 check: ## run CI, all long tests, new seeds, all releases and the fuzz targets, or only STEPS; resumes after an interruption
 	@tools/with-postgres .ci/check $(STEPS)
 
-opengauss: ## run the tour on the real openGauss in GAUSSHOME, or only PARTS (streaming backup dcf storage sites); needs root; resumes after an interruption
+opengauss: ## run the tour on the real openGauss in GAUSSHOME, or only PARTS (lint streaming backup dcf storage sites); needs root; resumes after an interruption
 	@.ci/opengauss $(PARTS)
 
 lint: ## run gofmt, vet, staticcheck, tidy and the rules in internal/testinfra/layout

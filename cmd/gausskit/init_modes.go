@@ -20,7 +20,7 @@ var initModes = []struct { // read-only
 }{
 	{"partner", []string{"config", "output"}, true},
 	{"standby-of", []string{"config", "output", "name", "data-dir", "programs"}, false},
-	{"storage-trial", []string{"output", "cluster", "prefix", "engine", "programs", "port", "timing", "tls"}, false},
+	{"storage-trial", []string{"output", "cluster", "prefix", "engine", "programs", "port", "timing", "tls", "init-option"}, false},
 }
 
 // checkInitFlags refuses the arguments that the selected kind of "gausskit init" would ignore.

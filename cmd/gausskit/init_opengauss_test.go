@@ -51,6 +51,16 @@ func TestInitWritesADCFGroup(t *testing.T) {
 	}
 }
 
+func TestInitWritesTheOptionsOfInitdb(t *testing.T) {
+	inOpenGaussDir(t)
+	withoutStore(t, "init --engine opengauss --programs /opt/og --data-dir lib/data --cluster orders -c m1.yaml --init-option=--locale=C.UTF-8 --init-option=-EGBK",
+		exitDone, "member m1")
+	c, err := member.Load("m1.yaml")
+	if got := strings.Join(c.Setup.InitOptions, " "); err != nil || got != "--locale=C.UTF-8 -EGBK" {
+		t.Errorf("setup.initOptions = %q, %v; want both options", got, err)
+	}
+}
+
 const installationXML = `<ROOT><CLUSTER><PARAM name="clusterName" value="Orders"/><PARAM name="gaussdbAppPath" value="/opt/omm/app"/></CLUSTER>
 <DEVICELIST><DEVICE><PARAM name="name" value="a"/><PARAM name="backIp1" value="127.0.0.1"/><PARAM name="dataPortBase" value="15400"/>
 <PARAM name="dataNode1" value="DIR/dn,b,DIR/dn,c,DIR/dn,d,DIR/dn"/></DEVICE>

@@ -43,6 +43,8 @@ type InitOptions struct {
 	Programs string   // the value of server.programs; optional
 	Etcd     []string // the addresses of an external etcd; by default the members run the store
 	Prefix   string   // the value of store.prefix; optional
+	// DatabaseOptions are additional options for initdb or gs_initdb, such as --locale=C.UTF-8.
+	DatabaseOptions []string
 	// Timing selects the timeouts: "fast", "balanced" or "careful"; see [ha.Fast], [ha.Balanced] and
 	// [ha.Careful]. With "" or "default", the file sets none.
 	Timing string
@@ -172,6 +174,9 @@ func (c *Config) installedAccount() (engine.Account, error) {
 func (o InitOptions) plan(secrets *secretsDir) (*initFile, error) {
 	var installed gssdr.Installation
 	var err error
+	if o.Adopt != "" && len(o.DatabaseOptions) > 0 {
+		return nil, errors.New("an adoption creates no database, so it takes no options for gs_initdb")
+	}
 	if o.Adopt != "" {
 		if installed, err = o.readInstallation(); err != nil {
 			return nil, err

@@ -94,6 +94,7 @@ func (f *initFile) text() string {
 		database := strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToLower(f.Cluster))
 		b.add(true, "setup:    # applies only when the database is created\n  roles: [{name: app, password: %s}]", f.secret("app-password"))
 		b.add(!slices.Contains([]string{"", "postgres", "template0", "template1"}, database), "  databases: [{name: %s, owner: app}]", scalars(database))
+		b.add(len(f.DatabaseOptions) > 0, "  initOptions: [%s]", scalars(f.DatabaseOptions...))
 	}
 	return b.String()
 }

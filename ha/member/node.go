@@ -31,6 +31,9 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 	backupLikely := len(c.Server.Copy.Run) > 0 || setaside.HasRun(c.journalDir())
 	cfg.NoInit = backupLikely && !c.Setup.Create && !c.restores()
 	cfg.NoInit = cfg.NoInit || c.Setup.Existing || (c.sharesStorage() && !c.restores())
+	if shared, ok := e.(*sharedEngine); ok && shared.copy != nil {
+		cfg.NoInit = !shared.copy.first
+	}
 	cfg.EmbeddedStore = c.UsesEmbeddedStore()
 	cfg.Hook = hook(func() *Config { return c })
 	cfg.Fencer = c.fencer(newFenceDevices(func() *Config { return c }))

@@ -97,7 +97,7 @@ func TestSharedStorageFile(t *testing.T) {
 		{"engine: opengauss", "", "storage.dssHome: requires"},
 		{"programs:", "access: [host all all ::1/128 sha256], programs:", ""},
 		{"programs:", "parameters: {work_mem: 8MB}, programs:", ""},
-		{"dataDir:", "setup: {roles: [{name: app}]}\ndataDir:", "setup.roles: needs setup.reconcile"},
+		{"dataDir:", "setup: {roles: [{name: app}]}\ndataDir:", ""},
 		{"dataDir:", "setup: {reconcile: true, roles: [{name: app}]}\ndataDir:", ""},
 	} {
 		c, err := Parse("page", []byte(strings.Replace(file, tt.old, tt.new, 1)))

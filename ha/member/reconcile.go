@@ -32,7 +32,8 @@ func roleServer(e Engine, c *Config) (roles.Server, bool) {
 	return roles.Server{Connect: engine.ConnectDatabase, Gauss: c.Engine == OpenGauss}, true
 }
 
-// setupReconciler applies setup.roles and setup.databases after each promotion and reload.
+// setupReconciler applies setup.roles and setup.databases after each promotion and reload. On shared storage, it also
+// applies the setup of a new database.
 type setupReconciler struct {
 	config func() *Config
 	engine Engine
@@ -50,7 +51,7 @@ func (p setupReconciler) run(ctx context.Context) {
 	)
 	for ok && wait.For(ctx, time.Second/2) {
 		c, s := p.config(), p.node.Status()
-		if !c.Setup.Reconcile || roleOf(s.State) != "primary" {
+		if !(c.Setup.Reconcile || c.setsUpPool() || c.pairsPools()) || roleOf(s.State) != "primary" {
 			tried = nil
 			p.node.Warn(alarmSetupFailed, "")
 			continue
@@ -65,16 +66,49 @@ func (p setupReconciler) run(ctx context.Context) {
 		}
 		tried, term = c, s.Term
 		text := ""
-		if err := p.reconcile(ctx, c, server); err == nil {
+		if err := p.apply(ctx, c, server); err == nil {
 			delay = 0
 		} else {
 			delay = min(max(2*delay, minReconcileDelay), maxReconcileDelay)
 			if ctx.Err() == nil {
-				retryAt, text = time.Now().Add(delay), "cannot apply setup.roles and setup.databases: "+alarmText(err)
+				retryAt, text = time.Now().Add(delay), "cannot apply the section setup: "+alarmText(err)
 			}
 		}
 		p.node.Warn(alarmSetupFailed, text)
 	}
+}
+
+// setsUpPool reports whether the first primary on shared storage has a setup to apply.
+func (c *Config) setsUpPool() bool { return c.sharesStorage() && !c.Setup.isZero() }
+
+func (p setupReconciler) apply(ctx context.Context, c *Config, server roles.Server) error {
+	if c.pairsPools() {
+		if err := p.provideReplicationUser(ctx, c, server); err != nil {
+			return err
+		}
+	}
+	isNew := false
+	if c.setsUpPool() {
+		var err error
+		if isNew, err = server.BeginSetup(ctx, c.replicationUser()); err != nil {
+			return err
+		}
+	}
+	if isNew || c.Setup.Reconcile {
+		if err := p.reconcile(ctx, c, server); err != nil {
+			return err
+		}
+	}
+	if !isNew {
+		return nil
+	}
+	if len(c.Setup.Program.Run) > 0 {
+		if err := c.dataProgram(c.Setup.Program).runGaussSetup(ctx); err != nil {
+			return fmt.Errorf("setup.program: %w", err)
+		}
+	}
+	p.log.Info("applied the setup of the new database")
+	return server.EndSetup(ctx)
 }
 
 func (p setupReconciler) reconcile(ctx context.Context, c *Config, server roles.Server) error {
@@ -95,8 +129,9 @@ func (p setupReconciler) reconcile(ctx context.Context, c *Config, server roles.
 	for _, d := range c.Setup.Databases {
 		databases = append(databases, roles.Database{Name: d.Name, Owner: d.Owner, Create: d.create(), Extensions: d.Extensions})
 	}
-	report := func(change string) {
-		p.log.Info("applied a change for setup.reconcile", zap.String("statement", change))
-	}
-	return errors.Join(append(errs, server.Reconcile(ctx, users, databases, report))...)
+	return errors.Join(append(errs, server.Reconcile(ctx, users, databases, p.logChange))...)
+}
+
+func (p setupReconciler) logChange(statement string) {
+	p.log.Info("applied a change for setup.reconcile", zap.String("statement", statement))
 }

@@ -32,15 +32,20 @@ type poolDatabase struct {
 	known string
 }
 
-// newSharedEngine adapts an engine. If the instance's release has no backups, only setup.restore is an error.
+// newSharedEngine adapts an engine. If the instance's release has no backups, only setup.restore and a copy are errors.
 func (c *Config) newSharedEngine(e *opengauss.SharedEngine, cfg opengauss.SharedConfig) (*sharedEngine, error) {
 	shared := &sharedEngine{SharedEngine: e, cfg: cfg}
 	storage, serr := c.host().storage()
 	account, aerr := c.host().account()
 	if err := errors.Join(serr, aerr); err != nil && c.restores() {
 		return nil, errors.Join(c.origin.problem("setup.restore", "%v", err), e.Close())
+	} else if err != nil && c.copiesPool() {
+		return nil, errors.Join(c.origin.problem("standbyOf", "%v", err), e.Close())
 	} else if err != nil {
 		return shared, nil
+	}
+	if c.copiesPool() {
+		shared.copy = &poolCopy{source: c.StandbyOf.Cluster, first: cfg.Instance == 0, parameters: c.ownParameters()}
 	}
 	db := new(poolDatabase)
 	home, dir := cfg.Config.Home, filepath.Join(c.runDir(), "restore")
@@ -55,12 +60,20 @@ func (c *Config) newSharedEngine(e *opengauss.SharedEngine, cfg opengauss.Shared
 		db.Log = zap.NewNop()
 	}
 	shared.database = db
+	if err := shared.checkCopy(); err != nil {
+		return nil, errors.Join(c.origin.problem("server.programs", "%v", err), e.Close())
+	}
 	return shared, nil
 }
 
 // Observe reports no data while the storage waits for setup.restore, so that no member starts a server.
 func (e *sharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	o, err := e.SharedEngine.Observe(ctx)
+	if err == nil && e.copy != nil && !o.Running { // gs_ctl empties the data directory
+		if waits, err := e.awaitsCopy(); err != nil || waits {
+			return e.awaitingCopy(o), err
+		}
+	}
 	if err != nil || e.database == nil || o.Data != ha.DataPresent {
 		return o, err
 	}
@@ -102,8 +115,11 @@ func (db *poolDatabase) inspect(systemID string) (pending bool, err error) {
 	return false, nil
 }
 
-// Init implements [ha.Initialiser] for setup.restore.
+// Init implements [ha.Initialiser] for setup.restore and standbyOf.
 func (e *sharedEngine) Init(ctx context.Context) error {
+	if e.copy != nil {
+		return e.copySource(ctx)
+	}
 	if e.database == nil || !e.database.Wanted() {
 		return errors.New("on shared storage, the database must be created before its managers start, or restored with setup.restore")
 	}

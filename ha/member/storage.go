@@ -38,9 +38,6 @@ func (k *checker) storage() {
 	home := c.Storage.DSSHome
 	k.add(home == "", "storage.dssHome", missing)
 	k.add(home != "" && !filepath.IsAbs(home), "storage.dssHome", "%q: want an absolute path", home)
-	for _, key := range []string{"setup.roles", "setup.databases"} {
-		k.add(slices.Contains(given, key) && !c.Setup.Reconcile, key, "needs setup.reconcile with shared storage, where the database exists before its managers start")
-	}
 }
 
 func (c *Config) storageWarnings() []*Problem {
@@ -55,6 +52,7 @@ type sharedEngine struct {
 	*opengauss.SharedEngine
 	cfg      opengauss.SharedConfig
 	database *poolDatabase // nil if the release has no backups
+	copy     *poolCopy     // nil unless the pool is filled from another one
 }
 
 // sharedConfig extends the engine's configuration for shared storage.
@@ -64,6 +62,7 @@ func (c *Config) sharedConfig(db opengauss.Config) (opengauss.SharedConfig, erro
 		return opengauss.SharedConfig{}, c.origin.problem("server.programs", "%v", err)
 	}
 	db.Home = in.Home
+	db.OtherCluster = c.Replication.OtherCluster // with only standbyOf, package respool has paired the pools
 	cfg := opengauss.SharedConfig{
 		Config: db, Unfenced: c.Storage.PlainFiles,
 		DSS: dss.Cmd{Path: filepath.Join(in.Home, "bin", "dsscmd"), Home: filepath.Clean(c.Storage.DSSHome)},

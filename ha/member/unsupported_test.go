@@ -107,7 +107,7 @@ func TestUnsupportedFeaturesAreRefusedWithTheirReason(t *testing.T) {
 		if len(f.Keys) > 0 || f.Reason == "" || f.Implicit {
 			continue
 		}
-		if f.Reason == unsupported.RestoreInPlace { // package inplace refuses with that constant
+		if f.Reason == unsupported.RestoreInPlace || f.Reason == unsupported.PoolCopy { // the tests on real servers check these
 			continue
 		}
 		refusal := fmt.Sprint(checkFile(f.With, samples[f.Name]))

@@ -64,6 +64,7 @@ func TestOpenGaussIsRestoredFromS3(t *testing.T) {
 func restoreOpenGaussFromS3(n *newcomer) {
 	const address = "10.77.0.254"
 	g := gaussBucket{n, s3test.Start(n.T, n.Path("s3"), address)}
+	g.Timeout = 8 * time.Minute // a restore downloads every file
 	first := g.Hosts[0]
 	closed, err := freeport.Take(1)
 	g.Must(err)

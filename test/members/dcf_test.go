@@ -71,6 +71,7 @@ func TestRealDCFMemberFile(t *testing.T) {
 	s.CreateTables()
 	s.app = s.verifyingApp(rootCert, s.Hosts...)
 	w := s.StartWriter("the application", s.Table(s.app, "t"), 20*time.Millisecond, 2*time.Second)
+	s.AwaitOutput(leader, 0, "hostLostSeconds", "status", "-o", "json")
 	s.refusesPlainText(leader)
 	s.renewCertificates(rootCert, leader)
 

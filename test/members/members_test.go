@@ -107,7 +107,7 @@ func (s *site) openStore(h *host) (dcs.Store, member.Config) {
 func (s *site) openAdmin(h *host) member.Config {
 	s.Helper()
 	store, cfg := s.openStore(h)
-	s.admin = ha.NewAdmin(store, "orders", "test")
+	s.admin = ha.NewAdmin(store, cfg.Cluster, "test")
 	return cfg
 }
 

@@ -50,20 +50,36 @@ func newPool(t *testing.T) *pool {
 // newTrial is like newPool, but leaves the instances on one machine, as "gausskit init --storage-trial" creates them.
 func newTrial(t *testing.T, secure bool) *pool {
 	t.Helper()
+	s := newPoolNetwork(t, 2)
+	if s == nil {
+		return nil
+	}
+	return createTrial(s, secure)
+}
+
+// newPoolNetwork creates hosts and a store. It returns nil if the test has run in another process.
+func newPoolNetwork(t *testing.T, hosts int) *site {
+	t.Helper()
 	home := os.Getenv("GAUSSHOME")
 	if _, err := os.Stat(filepath.Join(home, "bin", "dssserver")); home == "" || err != nil || gaussdbsim.IsIn(home) {
 		t.Skip("GAUSSHOME does not name an openGauss installation with dssserver")
 	}
-	lab := fixture.NewNetwork(t, 2)
+	lab := fixture.NewNetwork(t, hosts)
 	if lab == nil {
 		return nil
 	}
-	p := &pool{site: &site{Lab: lab}, base: lab.Path("pool")}
+	s := &site{Lab: lab}
+	s.Build(*program)
+	s.store = s.StartEtcd("etcd", "10.77.0.254:2379")
+	return s
+}
+
+// createTrial creates the instances and the member files of a site's two hosts.
+func createTrial(s *site, secure bool) *pool {
+	p := &pool{site: s, base: s.Path("pool")}
 	var err error
 	p.omm, err = user.Lookup("omm")
 	p.Must(err)
-	p.Build(*program)
-	p.store = p.StartEtcd("etcd", "10.77.0.254:2379")
 	p.Launch = func(h *host) *exec.Cmd { return p.asOmm(h, p.Program, "member", "-c", h.File) }
 	p.Explain = func() string {
 		status, _ := p.Gausskit(p.Hosts[0], "status")
@@ -73,12 +89,15 @@ func newTrial(t *testing.T, secure bool) *pool {
 	if cache != "" {
 		p.base = filepath.Join(cache, "members") // the instances' files contain absolute paths
 	}
+	if first := p.Hosts[0].Name; first != "m1" {
+		p.base += "-" + first
+	}
 	if secure {
 		p.base += "-tls"
 		p.rootCert = p.base + "/cluster-ca.crt"
 	}
-	for _, h := range p.Hosts {
-		h.Dir = filepath.Join(p.base, h.Name)
+	for i, h := range p.Hosts {
+		h.Dir = filepath.Join(p.base, fmt.Sprint("m", i+1))
 		h.Data = h.Dir + "/data"
 		p.writeMemberFile(h)
 		p.AddLog(h.Data + ".run/dssserver.log")
@@ -87,7 +106,7 @@ func newTrial(t *testing.T, secure bool) *pool {
 	kept := p.base + ".new"
 	if _, err := os.Stat(kept); err == nil {
 		p.MustRun(exec.Command("cp", "-a", kept+"/.", p.base))
-	} else if p.createInstances(home); cache != "" {
+	} else if p.createInstances(os.Getenv("GAUSSHOME")); cache != "" {
 		p.MustRun(exec.Command("cp", "-aT", p.base, kept+".part"))
 		p.Must(os.Rename(kept+".part", kept))
 	}
@@ -147,7 +166,7 @@ func (p *pool) createInstances(home string) {
 	lines := strings.Split(steps, "\n")
 	cmd := exec.CommandContext(p.Context(), p.Program, strings.Fields(lines[0])[1:]...)
 	if p.rootCert != "" {
-		cmd.Args = append(cmd.Args, "--tls")
+		cmd.Args = append(cmd.Args, "--tls", "--init-option=--locale=C.UTF-8")
 	}
 	cmd.Stderr = p.Output()
 	out, err := cmd.Output()

@@ -41,6 +41,10 @@ func allPoolEvents() []poolEvent {
 			p.Expect(standby, 0, "", "switchover", standby.Name, "-y")
 			p.wantPrimary(standby)
 		}},
+		{"failover", func(p *pool, _ *fixture.Writer, _, standby *host) {
+			p.Expect(standby, 0, "", "failover", standby.Name, "-y")
+			p.wantPrimary(standby)
+		}},
 		{"change-settings", (*pool).changeSettings},
 		{"replace-manager", func(p *pool, _ *fixture.Writer, primary, _ *host) {
 			pid := p.ServerPID(primary)
@@ -111,6 +115,7 @@ func TestRealSharedStorage(t *testing.T) {
 	p.Start(p.Hosts...)
 	primary := p.healthy()
 	p.checkDiscovery(primary)
+	p.AwaitOutput(primary, 0, "hostLostSeconds", "status", "-o", "json")
 	p.Engine, p.Tables = fixture.OpenGauss, untidy.Gauss{Database: "orders", SharedStorage: true, OneDatabase: true}
 	p.CreateTables()
 	p.app = p.verifyingApp(p.rootCert, p.Hosts...)

@@ -17,7 +17,14 @@ import (
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
-// tryOnOneMachine runs the unedited files of the trial through a switchover and the loss of the primary, and stops them.
+// trialSetup has a program that adds a row each time that it runs.
+const trialSetup = `setup:
+  roles: [{name: app, password: {file: %s}}]
+  databases: [{name: orders, owner: app}]
+  program: {run: [gsql, -d, orders, -v, ON_ERROR_STOP=1, -c, 'CREATE TABLE IF NOT EXISTS seeded (n int); INSERT INTO seeded VALUES (1)']}
+`
+
+// tryOnOneMachine adds a setup to the files of the trial, runs them through a switchover and the loss of the primary, and stops them.
 // It leaves the application's user and database.
 func (p *pool) tryOnOneMachine() {
 	p.Cleanup(func() { // the lab can end only the processes of hosts with their own network
@@ -45,13 +52,18 @@ func (p *pool) tryOnOneMachine() {
 		trial.AwaitOutput(members[0], 0, "", "status", "--check")
 		return trial.sharedPrimary(nil, 1)
 	}
+	trial.WriteFile(p.Path("app-password"), "Of_the_app1\n", 0o644)
+	for _, h := range members {
+		trial.WriteFile(h.File, trial.ReadFile(h.File)+fmt.Sprintf(trialSetup, p.Path("app-password")), 0o644)
+	}
 	trial.Expect(members[0], 0, "member m1", "member", "--check")
 	trial.Start(trial.Hosts...)
 	trial.openAdmin(members[0])
 	first := healthy()
 	second := fixture.Without(members, first)[0]
 	trial.Expect(first, 0, "data", "volume", "info", "data")
-	trial.createApplication(first)
+	seeded := []string{"sql", "-d", "orders", "SELECT count(*) || ' run, ' || current_setting('lc_collate') FROM seeded"}
+	trial.AwaitOutput(first, 0, "1 run, C.UTF-8", seeded...)
 	if rules := p.ReadFile(first.Data + "/pg_hba.conf"); !strings.Contains(rules, "\nhostssl") {
 		p.Errorf("pg_hba.conf has no hostssl rule for clients:\n%s", rules)
 	}
@@ -72,6 +84,7 @@ func (p *pool) tryOnOneMachine() {
 	}
 	trial.Start(second)
 	healthy()
+	trial.Expect(first, 0, "1 run", seeded...)
 	w.Stop()
 	trial.Stop(syscall.SIGTERM, second)
 	// A signal would now stop the primary during a reform, which hangs until the timeout.

@@ -189,6 +189,49 @@ func TestRealDCFRepository(t *testing.T) {
 	b.writer.Verify("the restore in place")
 }
 
+// TestRealDCFMemberFromABackup replaces the disk of a follower. Its member fills it from a backup and the archive, and can then lead.
+func TestRealDCFMemberFromABackup(t *testing.T) {
+	t.Setenv("TMPDIR", "/var/tmp") // its files are too large for a file system in memory
+	s := initGroup(t)
+	if s == nil {
+		return
+	}
+	b := &backedUp{site: s}
+	s.appendKeys(s.repositoryKeys())
+	script := fixture.Example(s, "opengauss/opengauss-backup.md", "set -eu\ncatalog=")
+	s.WriteFile(s.Path("copy.sh"), "exit 1\n", 0o644)
+	s.editFiles("  access:", "  copy: {run: [/bin/sh, "+s.Path("copy.sh")+"]}\n  access:")
+	s.editFiles("  roles:", "  create: true\n  roles:")
+	s.Start(s.Hosts...)
+	s.openAdmin(s.Hosts[0])
+	leader := s.wholeGroup()
+	archive := b.ownBackups(leader)
+	b.startWriter("t")
+	s.CreateTables()
+	s.AwaitOutput(leader, 0, "backed up", "backup")
+	s.WriteFile(s.Path("copy.sh"), s.Replace(script, "catalog=/mnt/backup/catalog instance=orders", "catalog="+s.Path("share/orders")+" instance="+archive.Name), 0o644)
+
+	emptied := s.Others(leader)[0]
+	s.PowerOff(emptied)
+	s.Must(os.RemoveAll(emptied.Data))
+	s.FormatVolumes(emptied)
+	s.ChangeTables()
+	offset := len(s.ReadFile(emptied.Log))
+	s.Boot(emptied)
+	s.Until("the end of the copy", func() bool { return strings.Contains(s.ReadFile(emptied.Log)[offset:], "rejoined the cluster") })
+	leader = s.wholeGroup()
+	log := s.ReadFile(emptied.Log)[offset:]
+	if !strings.Contains(log, "running the copy program") || strings.Contains(log, "gs_ctl build") || strings.Count(log, "copying the data") != 1 {
+		t.Errorf("want one copy by the program, and no build:\n%s", log)
+	}
+	s.ChangeTables()
+	s.Expect(leader, 0, "", "switchover", emptied.Name, "-y")
+	b.writer.Verify("a switchover to the filled member")
+	s.wholeGroup()
+	b.writer.Stop()
+	s.CheckTables()
+}
+
 // TestRealPoolRepository loses the primary during a backup, and takes another one on its successor. It then restores a
 // new pool to a second.
 func TestRealPoolRepository(t *testing.T) {
@@ -202,7 +245,8 @@ func TestRealPoolRepository(t *testing.T) {
 	blank := p.base + ".blank"  // what "gausskit init" creates
 	p.Cleanup(func() { p.Must(os.RemoveAll(blank)) })
 	p.MustRun(exec.Command("cp", "-aT", p.base, blank))
-	repository := p.repositoryKeys()
+	p.MustRun(exec.Command("install", "-d", "-o", "omm", p.Path("scratch"))) // DSS needs a short path
+	repository := p.repositoryKeys() + "backupVerify: {dir: " + p.Path("scratch") + "}\n"
 	p.Start(p.Hosts...)
 	first := p.healthy()
 	p.createApplication(first)

@@ -319,7 +319,7 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "setup-failed",
-		messages: []string{"cannot apply setup.roles and setup.databases: …"},
+		messages: []string{"cannot apply the section setup: …"},
 		do:       "The message has the statement and the server's reason. Correct the member file or the database. The manager retries by itself.",
 	},
 	{

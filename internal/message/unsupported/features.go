@@ -50,6 +50,9 @@ const SecondSite = "the servers take WAL only from their own group"
 // RestoreInPlace is why the database on shared storage cannot be restored in place.
 const RestoreInPlace = "gs_probackup restores only to empty volume groups"
 
+// PoolCopy is why release 6.0.2 cannot be a second site on shared storage.
+const PoolCopy = "its copy lacks pg_tblspc and other directories, and its replay stops at the end of a WAL segment"
+
 // Features returns the features that a kind of cluster lacks. Any other mode stands for streaming replication.
 func Features(mode Mode) []Feature {
 	return slices.DeleteFunc(All(), func(f Feature) bool { return f.With != OpenGauss && f.With != mode })
@@ -101,13 +104,16 @@ func All() []Feature {
 		},
 		{With: SharedStorage, Keys: []string{"server.prewarmRate"}, Reason: "DSS reads the volumes without the page cache", Source: "`dss_file_def.h`, `O_DIRECT`"},
 		{With: SharedStorage, Name: "`gausskit restore --to`, `gausskit set-aside`", Reason: RestoreInPlace, Source: "`restore.cpp`, `do_restore_or_validate`"},
+		{
+			With: SharedStorage, Keys: []string{"setup.initOptions"},
+			Reason: "gs_initdb needs the volumes for itself before any member starts; use gausskit init --init-option",
+		},
+		{With: SharedStorage, Name: "a second site, in 6.0.2 and 6.0.3", Reason: PoolCopy, Source: "`basebackup.cpp`, `IsSkipDir`; `xlog.cpp`, `XLogFileReadAnyTLI`"},
 		{With: SharedStorage, Name: "`durability`", Reason: "the cluster has a single copy of the data"},
 		{With: SharedStorage, Name: "`askPrimary`", Reason: "standbys do not detect failures"},
 		{With: SharedStorage, Name: "`failSafe`", Reason: "writes do not depend on a lease"},
 
-		{With: DCF, Keys: []string{"server.copy"}},
-		{With: DCF, Name: "`expectedOutage`"},
-		{With: SharedStorage, Keys: []string{"server.upgradePrograms", "setup.initOptions", "setup.program", "replication.otherCluster"}},
-		{With: SharedStorage, Name: "`shadow`, `gausskit failover`, `expectedOutage`"},
+		{With: SharedStorage, Keys: []string{"server.upgradePrograms"}},
+		{With: SharedStorage, Name: "`shadow`"},
 	}
 }

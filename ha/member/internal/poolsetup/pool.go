@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -26,6 +27,7 @@ type Pool struct {
 	Trial   bool
 	Clients netip.Prefix // the network whose clients may log in with a password
 	TLS     bool         // those clients must use TLS
+	Options []string     // for gs_initdb
 
 	Programs string // the installation
 	Release  release.Release
@@ -64,7 +66,7 @@ func (p *Pool) cluster() respool.Cluster {
 		Manager: respool.Manager{Kind: respool.ManagerNodes},
 		Clients: []netip.Prefix{p.Clients}, ClientsNeedTLS: p.TLS,
 		Install: respool.Install{
-			Home: p.Programs, User: p.Account.Name, OS: p.Account.Name, Init: []string{"--locale=C", "--encoding=UTF8"},
+			Home: p.Programs, User: p.Account.Name, OS: p.Account.Name, Init: p.initOptions(),
 			Logs: filepath.Join(DSSHome(first), "log"), Root: p.Account.HomeOr(filepath.Dir(first)),
 		},
 	}
@@ -83,6 +85,15 @@ func (p *Pool) cluster() respool.Cluster {
 		shrink(&c)
 	}
 	return c
+}
+
+// initOptions adds the default locale and encoding, unless the options name a locale. A later option overrides an earlier one.
+func (p *Pool) initOptions() []string {
+	isLocale := func(o string) bool { return strings.HasPrefix(o, "--locale") || strings.HasPrefix(o, "--lc-ctype") }
+	if i := slices.IndexFunc(p.Options, isLocale); i >= 0 && !strings.HasSuffix(p.Options[i], "=C") {
+		return p.Options
+	}
+	return append([]string{"--locale=C", "--encoding=UTF8"}, p.Options...)
 }
 
 // shrink fits a pool into sparse files and the memory of a small machine.

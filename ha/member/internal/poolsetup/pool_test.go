@@ -77,3 +77,17 @@ func TestDeviceMustBeBlank(t *testing.T) {
 		t.Errorf("checkBlank of a file system = %v, want a refusal", err)
 	}
 }
+
+func TestOptionsReplaceTheDefaultLocale(t *testing.T) {
+	for given, want := range map[string]string{
+		"":                   "--locale=C --encoding=UTF8",
+		"--locale=C":         "--locale=C --encoding=UTF8 --locale=C",
+		"--encoding=GBK":     "--locale=C --encoding=UTF8 --encoding=GBK",
+		"--locale=zh_CN.GBK": "--locale=zh_CN.GBK",
+	} {
+		p := Pool{Options: strings.Fields(given)}
+		if got := strings.Join(p.initOptions(), " "); got != want {
+			t.Errorf("with %q, the options are %q, want %q", given, got, want)
+		}
+	}
+}
