@@ -205,7 +205,8 @@ func (d storageArbiter) outside() bool {
 	if d.server.fresh() && (!o.Running || o.Storage.fenced()) {
 		return true
 	}
-	if (d.runsInWrongRole() && !d.madeMainStandby()) || d.halts() || d.stopsWithCluster() || d.isDeposed() {
+	requested := d.halts() || d.stopsWithCluster() || d.isDeposed()
+	if (d.runsInWrongRole() && !d.madeMainStandby()) || requested {
 		return true
 	}
 	listIsCurrent := d.session.recordsLoaded && d.store.awaitedRev == 0 && !d.store.needsReload && !d.inProgress(ActResources)
@@ -302,7 +303,8 @@ func (d storageArbiter) dutySharing() {
 		d.remote.seek(d.c.Following.Addresses)
 	}
 	switch {
-	case d.refuseFailover(), d.isDeposed():
+	case d.c.failsOver():
+		d.watchFailover()
 	case d.state == StateStandby:
 		d.considerLead(GroupStatus{})
 	case d.reigns() && d.c.RequestRev != 0 && d.c.Request.Kind >= RequestFollow:

@@ -31,14 +31,12 @@ func (d storageArbiter) failoverTarget() MemberID {
 // isDeposed reports whether this member must give up the database lock for a requested failover.
 func (d storageArbiter) isDeposed() bool { return d.chosen() && d.failoverTarget() != "" }
 
-// refuseFailover answers a request whose target has become ineligible. It reports whether there is such a request.
-func (d storageArbiter) refuseFailover() bool {
+// watchFailover answers the request if its target has become ineligible.
+func (d storageArbiter) watchFailover() {
 	q := &d.c.Request
-	if !d.c.failsOver() || d.failoverTarget() != "" {
-		return false
+	if reason := judgeFailoverTarget(d.c, q.To, q.Force); reason != ReasonEligible {
+		d.store.answer(AnswerFailed, refusal(q.To, reason))
 	}
-	d.store.answer(AnswerFailed, refusal(q.To, judgeFailoverTarget(d.c, q.To, q.Force)))
-	return true
 }
 
 // planStorageFailover plans a failover on shared storage. It loses no writes, because all members have the same WAL.

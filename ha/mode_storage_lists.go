@@ -254,7 +254,8 @@ func (d storageArbiter) succeed(lost *ResourceInstance) {
 		next, r := d.nextStorageTerm(d.successionCause()), &d.c.Reign
 		d.nameCause(&next)
 		if q := &d.c.Request; d.c.failsOver() {
-			next.Cause, next.Actor, next.Why = causeFailover, q.By, q.Why
+			next.Cause = causeFailover
+			next.Actor, next.Why = q.By, q.Why
 		}
 		next.Fenced = FenceStorage // unless the previous lock holder left voluntarily, it was fenced and removed
 		if lost == nil && (r.Term == 0 || r.Released || r.Holder == next.Holder) {

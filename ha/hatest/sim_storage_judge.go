@@ -73,7 +73,9 @@ func (j *judge) silenced(m *member, in *ha.Input, d *ha.Decision) {
 	if c == nil || c.DMS.Of(m.name) == nil {
 		return
 	}
-	if c.Pause.Stopped || (c.RequestRev != 0 && c.Request.Agreed) {
+	holder := c.DMS.Holder(ha.LockReformer)
+	deposed := c.Request.Kind == ha.RequestFailover && holder != nil && holder.Name == m.name
+	if c.Pause.Stopped || (c.RequestRev != 0 && (c.Request.Agreed || deposed)) {
 		return // the servers are being stopped deliberately
 	}
 	began := s.since

@@ -8,10 +8,10 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/engine/roles"
-	"github.com/gausskit/gausskit/internal/host/privilege"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/engine/roles"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 	"github.com/gausskit/gausskit/internal/message/unsupported"
 )
 
@@ -54,7 +54,7 @@ func (e *sharedEngine) checkCopy() error {
 		return err
 	}
 	r := db.ServerRelease()
-	_ = db.Close() // the engine has not opened anything
+	_ = db.Close()                                                                // the engine has not opened anything
 	if waits, _ := e.awaitsCopy(); !waits || r.Can(release.CrossClusterStorage) { // every observation reports unreadable storage
 		return nil
 	}

@@ -6,17 +6,17 @@
 package members
 
 import (
-	"os/exec"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/message/unsupported"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 	"github.com/gausskit/gausskit/test/fixture"
-	"github.com/gausskit/gausskit/internal/message/unsupported"
 )
 
 // TestRealPoolSites follows the manual's steps for a second site on shared storage, and moves the writes there and back.

@@ -5,6 +5,8 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
+const joining = "ha/mode_storage_join.go"
+
 // storageBugs returns bugs in managing members on shared storage, including the instance lists and
 // locks that the CM agents report to the servers.
 func storageBugs() []Mutation {
@@ -70,38 +72,38 @@ func storageBugs() []Mutation {
 		{
 			Name: "lock is taken during a pause", Theme: theme, Breaks: []string{"M4"},
 			Edits: []Edit{{others,
-				"if (d.c.holdsRoles() && !d.resumesAfterStop()) || !d.leaseSure() || d.inDowntime() {",
-				"if !d.leaseSure() || d.inDowntime() {"}},
+				"held := (d.c.holdsRoles() && !d.resumesAfterStop()) || d.inDowntime()",
+				"held := d.inDowntime()"}},
 		},
 		{
 			Name: "server is restarted with its old registration", Theme: theme, Breaks: []string{"M5"},
-			Edits: []Edit{{own,
+			Edits: []Edit{{joining,
 				"s.Mine = 0\n\t\ts.Begun = false",
 				"s.Begun = false"}},
 		},
 		{
 			Name: "server is started with any registration", Theme: theme, Breaks: []string{"M5"},
-			Edits: []Edit{{own, "case x == nil, s.Mine == 0, x.Since != s.Mine, x.Fencing:", "case x == nil:"}},
+			Edits: []Edit{{joining, "case x == nil, s.Mine == 0, x.Since != s.Mine, x.Fencing:", "case x == nil:"}},
 		},
 		{
 			Name: "server is started while an earlier start may still run", Theme: theme, Breaks: []string{"M5"},
-			Edits: []Edit{{own,
+			Edits: []Edit{{joining,
 				"if !d.stopper.stopped {",
 				"if !d.stopper.stopped && (o.Running || !d.server.fresh()) {"}},
 		},
 		{
 			Name: "server is started by a manager whose lease may have expired", First: 17, Theme: theme, Breaks: []string{"M5"},
-			Edits: []Edit{{own,
+			Edits: []Edit{{joining,
 				"case d.engine.mustNotStartServer(), !d.leaseSure(), !d.engine.ready():",
 				"case d.engine.mustNotStartServer(), !d.engine.ready():"}},
 		},
 		{
 			Name: "member deregisters while its server runs", Theme: theme, Breaks: []string{"M1"},
 			Edits: []Edit{
-				{own,
+				{joining,
 					"if !d.stopper.stopped && !d.server.otherDatabase() {",
 					"if !d.stopper.stopped && !d.server.otherDatabase() && d.place() == nil {"},
-				{own,
+				{joining,
 					"if d.server.fresh() && !d.in.View.Obs.Running {",
 					"if d.server.fresh() {"},
 			},
@@ -160,7 +162,7 @@ func reformBugs() []Mutation {
 		},
 		{
 			Name: "starting member never removes a lost one", Theme: theme, Breaks: []string{"recovery"}, Play: "M6-primary-dies-while-the-only-other-member-starts",
-			Edits: []Edit{{own,
+			Edits: []Edit{{joining,
 				"lost := d.blockingMember()",
 				"lost := (*ResourceInstance)(nil)"}},
 		},
@@ -186,14 +188,14 @@ func storageFollowBugs() []Mutation {
 		},
 		{
 			Name: "standby cluster's server is started in the role of a primary cluster", Theme: theme, Breaks: []string{"F8"},
-			Edits: []Edit{{"ha/mode_storage.go",
+			Edits: []Edit{{joining,
 				"d.engine.start(Action{Mode: StartStandby, Following: d.isStandbyCluster(), Limit: d.set.PromoteLimit})",
 				"d.engine.start(Action{Mode: StartStandby, Limit: d.set.PromoteLimit})"}},
 		},
 		{
 			Name: "shared-storage site restarts writable beside its promoted partner", Theme: theme, Breaks: []string{"F7"},
 			Play: "F7-lost-site-with-a-storage-comes-back-and-stays-without-writes",
-			Edits: []Edit{{"ha/mode_storage.go",
+			Edits: []Edit{{joining,
 				"case first && d.remote.source.Best.Writable:",
 				"case false:"}},
 		},
