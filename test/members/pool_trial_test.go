@@ -21,7 +21,7 @@ import (
 const trialSetup = `setup:
   roles: [{name: app, password: {file: %s}}]
   databases: [{name: orders, owner: app}]
-  program: {run: [gsql, -d, orders, -v, ON_ERROR_STOP=1, -c, 'CREATE TABLE IF NOT EXISTS seeded (n int); INSERT INTO seeded VALUES (1)']}
+  program: {run: [/bin/sh, -c, 'gsql -d orders -v ON_ERROR_STOP=1 -c "CREATE TABLE IF NOT EXISTS seeded (n int); INSERT INTO seeded VALUES (1)"']}
 `
 
 // tryOnOneMachine adds a setup to the files of the trial, runs them through a switchover and the loss of the primary, and stops them.
