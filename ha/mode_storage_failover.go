@@ -16,7 +16,11 @@ func judgeFailoverTarget(c *Cluster, name MemberID, force bool) Reason {
 	if x := c.DMS.Holder(LockReformer); x != nil && x.Name == name {
 		return ReasonIsPrimary
 	}
-	return judgeSharing(c, c.Member(name), force)
+	m := c.Member(name)
+	if m == nil {
+		return ReasonNotThere
+	}
+	return judgeSharing(c, m, force)
 }
 
 // failoverTarget returns the member that a requested failover promotes, or "" if there is no request that can proceed.
