@@ -241,7 +241,7 @@ func TestRealPoolRepository(t *testing.T) {
 		return
 	}
 	b := &backedUp{site: p.site, db: untidy.Gauss{Database: "orders", SharedStorage: true, OneDatabase: true}}
-	p.Timeout = 8 * time.Minute // a restore writes several GiB
+	p.Timeout = 15 * time.Minute // a restore writes several GiB
 	blank := p.base + ".blank"  // what "gausskit init" creates
 	p.Cleanup(func() { p.Must(os.RemoveAll(blank)) })
 	p.MustRun(exec.Command("cp", "-aT", p.base, blank))
