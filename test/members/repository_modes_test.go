@@ -242,7 +242,7 @@ func TestRealPoolRepository(t *testing.T) {
 	}
 	b := &backedUp{site: p.site, db: untidy.Gauss{Database: "orders", SharedStorage: true, OneDatabase: true}}
 	p.Timeout = 15 * time.Minute // a restore writes several GiB
-	blank := p.base + ".blank"  // what "gausskit init" creates
+	blank := p.base + ".blank"   // what "gausskit init" creates
 	p.Cleanup(func() { p.Must(os.RemoveAll(blank)) })
 	p.MustRun(exec.Command("cp", "-aT", p.base, blank))
 	p.MustRun(exec.Command("install", "-d", "-o", "omm", p.Path("scratch"))) // DSS needs a short path
