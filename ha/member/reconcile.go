@@ -133,5 +133,5 @@ func (p setupReconciler) reconcile(ctx context.Context, c *Config, server roles.
 }
 
 func (p setupReconciler) logChange(statement string) {
-	p.log.Info("applied a change for setup.reconcile", zap.String("statement", statement))
+	p.log.Info("changed a role or a database to match the member file", zap.String("statement", statement))
 }

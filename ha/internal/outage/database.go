@@ -11,6 +11,8 @@ const (
 	groupTakeOver = 2500 * time.Millisecond
 	// reform is the time in which the servers on shared storage agree on a primary, without its recovery.
 	reform = 2500 * time.Millisecond
+	// lostRequest is how long a reform usually waits for a request that dssserver has sent to the lost host (MES_WAIT_TIMEOUT).
+	lostRequest = 6 * time.Second
 )
 
 // Election returns how long a DCF group needs to replace its leader, if the followers have no backlog.
@@ -35,7 +37,7 @@ func (p *Pool) HostLost() time.Duration {
 	if !p.Elects || !p.Fences {
 		return 0
 	}
-	return p.TTL - p.Heartbeat/2 + p.takeOver()
+	return p.TTL - p.Heartbeat/2 + lostRequest + p.takeOver()
 }
 
 // ServerKilled returns the outage after a crash of the primary's server, or 0 if there is no estimate.
