@@ -38,6 +38,8 @@ func (l *lab) returnOldMajority() {
 	l.Expect(survivor, 0, "recovered the store", "store", "recover", "--yes")
 	l.RecoverUntil(survivor, "which may have newer data")
 	l.AwaitOutput(survivor, 0, "", "failover", "--force", survivor.Name, "--yes")
+	// openGauss may not have flushed any WAL of the new term yet. The histories would then not have forked.
+	l.AwaitOutput(survivor, 0, "", "sql", "CHECKPOINT")
 	l.PowerOff(survivor)
 	l.Boot(lost...)
 	l.conn = l.connTo(lost...)

@@ -72,11 +72,12 @@ func (n *newcomer) request(method, url, token string, status int) string {
 }
 
 // useSecrets sends a row, a token and a password from one host to another. The row is in upper case only in the WAL.
+// It has its text twice, because the end of a frame or of a WAL page can split one.
 func (n *newcomer) useSecrets(scheme string, standby *host) {
 	n.Helper()
 	n.request(http.MethodGet, scheme+"://"+standby.Addr+":8008/metrics", "admin-token", http.StatusOK)
 	n.AwaitOutput(standby, 0, "INSERT", "sql", "-U", "app", "-d", "orders",
-		"CREATE TABLE IF NOT EXISTS cards (body text); INSERT INTO cards VALUES (upper('a confidential row')), ('"+n.secret("app-password")+"')")
+		"CREATE TABLE IF NOT EXISTS cards (body text); INSERT INTO cards VALUES (repeat(upper('a confidential row'), 2)), ('"+n.secret("app-password")+"')")
 }
 
 // readable checks that exactly the wanted rows and secrets were on the network since the last call.
