@@ -90,7 +90,7 @@ const following = housekeeping | caretaking | 1<<ActSeek | 1<<ActStart | 1<<ActF
 
 // duties lists the actions that a decision may request in each state.
 var duties = [numStates]uint64{ // read-only
-	StateStarting: housekeeping | 1<<ActSeek | 1<<ActIdentify | 1<<ActInit | 1<<ActAcquire | 1<<ActRelease | 1<<ActAnswer | 1<<ActArm,
+	StateStarting: housekeeping | 1<<ActSeek | 1<<ActIdentify | 1<<ActInit | 1<<ActAcquire | 1<<ActRelease | 1<<ActAnswer | 1<<ActArm | 1<<ActResources,
 	StateStandby: housekeeping | caretaking | 1<<ActStart | 1<<ActFollow | 1<<ActStop |
 		1<<ActAnswer | 1<<ActAsk | 1<<ActPause | 1<<ActCheck | electing | sharing,
 	StateElecting:  housekeeping | caretaking | 1<<ActSeek | 1<<ActStart | 1<<ActStop | 1<<ActDetach | 1<<ActAcquire | 1<<ActRelease | 1<<ActAnswer | 1<<ActPause,

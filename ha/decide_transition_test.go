@@ -148,7 +148,7 @@ func TestDutiesOfEachState(t *testing.T) {
 		{ha.ActAcquire, "starting electing primary main"},
 		{ha.ActConfirm, "promoting primary"}, {ha.ActPromote, "standby promoting"}, {ha.ActReign, "standby primary leading minority main"},
 		{ha.ActMinority, "standby leading minority held"}, {ha.ActRunMode, "minority"},
-		{ha.ActResources, "standby stopping leading joining main"}, {ha.ActKick, "standby leading joining main"},
+		{ha.ActResources, "starting standby stopping leading joining main"}, {ha.ActKick, "standby leading joining main"},
 		{ha.ActNodes, "standby leading held"}, {ha.ActRegroup, "standby leading"},
 		{ha.ActRelease, "starting standby electing demoting rebuilding fenced minority held main"}, // in most of these states the server is not writable
 		{ha.ActSyncRules, "promoting primary"}, {ha.ActSetSync, "primary"},

@@ -69,10 +69,10 @@ func (d *decider) mode() mode {
 	switch {
 	case d.set.Arbitration == ArbitrationDCF:
 		return groupMode
-	case d.set.Arbitration == ArbitrationStorage:
-		return storageMode
 	case d.state == StateShadow:
 		return shadowMode
+	case d.set.Arbitration == ArbitrationStorage:
+		return storageMode
 	// Check the state too: when a standby cluster is promoted, its source record is deleted before
 	// the member leaves StateMainStandby.
 	case d.isStandbyCluster(), d.state == StateMainStandby:
@@ -204,6 +204,17 @@ func (d *decider) addStandbyClusterRecords(txn *dcs.Txn) string {
 	d.storage().found(txn)
 	return d.storage().againstFounding()
 }
+
+// dutyTakeOver runs in every mode while this node is about to begin the first term after shadow mode.
+func (d *decider) dutyTakeOver() { grantArbiter{d}.dutyAdopt() }
+
+// adoptLists lets the only arbiter with member lists begin the first term.
+func (d *decider) adoptLists(next Reign, txn dcs.Txn) (obstacle string) {
+	return d.storage().adopt(next, txn)
+}
+
+// sharesStorage reports whether the servers are on shared storage, even while the mode is shadowMode.
+func (d *decider) sharesStorage() bool { return d.set.Arbitration == ArbitrationStorage }
 
 // absorbModeStore passes a successful action on the store lane to the only arbiter that needs it.
 func (d *decider) absorbModeStore(o *Outcome) { d.storage().absorbStore(o) }

@@ -91,7 +91,6 @@ func (c *Config) checkArbitration(bad func(wrong bool, format string, args ...an
 	if c.Settings.Arbitration == ArbitrationStorage {
 		_, ok := c.Engine.(StorageMember)
 		bad(c.Engine != nil && !ok, "settings: Arbitration shared storage: the engine does not support this mode")
-		bad(c.Shadow, "Shadow: not allowed with Arbitration shared storage; start the managers without Shadow")
 		bad(c.Watchdog != nil && c.WatchdogMode != WatchdogOff, "Watchdog: not allowed with Arbitration shared storage, where writes do not depend on a lease")
 	}
 }

@@ -172,6 +172,9 @@ type ShadowRecord struct {
 	Writes bool   `json:"writes,omitempty"`
 	// OtherManager names the HA tool that has a session on the server, if there is one.
 	OtherManager string `json:"otherManager,omitempty"`
+	// Storage is nil unless the member is on shared storage. Joined is then true if its server has finished a reform.
+	Storage *Attachment `json:"storage,omitempty"`
+	Joined  bool        `json:"joined,omitempty"`
 
 	Would   Would         `json:"would,omitzero"`
 	Since   int64         `json:"since,omitempty"`   // when Would last changed, in Unix nanoseconds
@@ -184,6 +187,10 @@ func (r *ShadowRecord) same(o *ShadowRecord) bool {
 	sameRelease := r.Released == o.Released && r.End == o.End && r.Exact == o.Exact && r.Lost == o.Lost
 	sameStandbys := r.Sync.Equal(o.Sync) && r.Alien == o.Alien && r.Strangers == o.Strangers
 	sameServer := r.Start == o.Start && r.Alias == o.Alias && r.Saw == o.Saw && r.Writes == o.Writes
+	sameStorage := r.Storage == o.Storage || (r.Storage != nil && o.Storage != nil && *r.Storage == *o.Storage)
+	if !sameStorage || r.Joined != o.Joined {
+		return false
+	}
 	if !sameVote || !sameRelease || !sameStandbys || !sameServer {
 		return false
 	}

@@ -66,7 +66,11 @@ func (d shadowArbiter) duty() {
 	}
 	s := d.memory()
 	d.takeOver.setJournal(&s)
-	d.pretend(&s)
+	if d.sharesStorage() {
+		d.pretendSharing(&s)
+	} else {
+		d.pretend(&s)
+	}
 	d.compare(&s)
 	d.witness(&s)
 }
@@ -346,7 +350,7 @@ func (d shadowArbiter) compare(s *Shadow) {
 		if s.Due.Kind != WouldNothing {
 			e.After = d.now.Sub(s.DueAt)
 		}
-		if s.Timeline == led && s.Primary != p.Name {
+		if s.Timeline == led && s.Primary != p.Name && p.Shadow.Storage == nil {
 			e.Would, e.After = Would{}, 0 // both primaries used one timeline, so the simulated promotion is not comparable
 		}
 		d.enterJournal(s, e)
@@ -452,6 +456,9 @@ func (d shadowArbiter) status(st *MemberStatus) {
 	if d.in.View.ObsKnown {
 		ours, _ := translated(&d.in.View.Obs, d.c)
 		st.Upstream = ours.Upstream
+	}
+	if d.sharesStorage() {
+		d.addStorageStatus(st)
 	}
 }
 

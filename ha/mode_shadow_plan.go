@@ -60,7 +60,11 @@ func (p *Plan) planTakeOver(c *Cluster) {
 		}
 	}
 	p.refuseObstacles()
-	if p.Refused == "" {
+	switch {
+	case p.Refused != "":
+	case lead.Shadow.Storage != nil:
+		p.planStorageTakeOver(c, lead)
+	default:
 		p.takeOverSteps(c, lead)
 	}
 }
@@ -103,17 +107,22 @@ func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
 	if lead.Shadow.Sync.K > 0 && p.takesOverAsynchronous(c, lead) {
 		p.risk("replication becomes asynchronous: a failover may lose writes from then on; set Durability.K to keep it synchronous")
 	}
-	// The records can be older than the tool's exit. The managers look again, and refuse if it remains.
-	for i := range c.Members {
-		if m := &c.Members[i]; m.Alive() && m.Shadow.OtherManager != "" {
-			p.risk("%s was connected to the server of %s at the last check; the take-over is refused while it is", m.Shadow.OtherManager, m.Name)
-		}
-	}
+	p.addManagerRisks(c)
 	if lead.Status.Tags.NeverPromote {
 		p.risk("%s is tagged never to be promoted, but stays primary", lead.Name)
 	}
 	if n := lead.Shadow.Strangers; n > 0 {
 		p.risk("%d standbys of %s have no manager and are left unchanged", n, lead.Name)
+	}
+}
+
+// addManagerRisks names the servers on which another HA tool was seen. The records can be older than the tool's exit,
+// so the managers look again, and refuse if it remains.
+func (p *Plan) addManagerRisks(c *Cluster) {
+	for i := range c.Members {
+		if m := &c.Members[i]; m.Alive() && m.Shadow.OtherManager != "" {
+			p.risk("%s was connected to the server of %s at the last check; the take-over is refused while it is", m.Shadow.OtherManager, m.Name)
+		}
 	}
 }
 

@@ -43,18 +43,20 @@ func (d grantArbiter) inAdopting() Trigger {
 // dutyAdopt validates the request against this node's own observation, and then begins the first
 // term or rejects the request.
 func (d grantArbiter) dutyAdopt() {
-	if !d.session.recordsLoaded || !d.server.fresh() || d.inProgress(ActAcquire) {
+	if !d.session.recordsLoaded || !d.server.fresh() || d.inProgress(ActAcquire) || d.inProgress(ActResources) {
 		return
 	}
 	if d.in.View.ObsBegan < d.since {
 		d.server.observeBy(d.now)
 		return
 	}
-	if why := d.takeOverObstacle(); why != "" {
+	switch why := d.takeOverObstacle(); {
+	case why != "":
 		d.refuseTakeOver(why)
-		return
-	}
-	if d.watchdog.allowsWrites() && d.witnessed() {
+	case !d.watchdog.allowsWrites() || !d.witnessed():
+	case d.sharesStorage():
+		d.adoptSharing()
+	default:
 		d.adopt()
 	}
 }
@@ -89,6 +91,8 @@ func (d grantArbiter) takeOverObstacle() string {
 		return stillManaged(d.in.Self.Name, o.OtherManager)
 	case set.Validate() != nil:
 		return set.Validate().Error()
+	case set.Arbitration != d.set.Arbitration:
+		return fmt.Sprintf("the take-over cannot change Arbitration from %v to %v", d.set.Arbitration, set.Arbitration)
 	case set.Durability.K > 0 && !d.in.Self.CanSetSync:
 		return "the engine of the primary does not support synchronous replication"
 	case d.in.Self.NeedsWatchdog && d.watchdog.lastError != "":
@@ -137,55 +141,65 @@ func (d grantArbiter) refuseTakeOver(why string) {
 	d.store.finishRequest(dcs.Cond{Key: d.keys().takeOver(), Modified: d.c.TakeOverRev}, d.newAnswer(d.c.TakeOver.ID, AnswerRefused, why))
 }
 
-// adopt begins the first term with the running server (S3). The transaction fails if the request,
-// this node's session, or any other member's status has changed.
+// adopt begins the first term with the running server (S3).
 func (d grantArbiter) adopt() {
 	if !d.store.ready() || !d.idle(LaneEngine) || d.session.revision == 0 || d.now >= d.session.deadline() {
 		return
 	}
-	k := d.keys()
-	s := d.in.Self
-	o := &d.in.View.Obs
-	t := &d.c.TakeOver
-	_, seen := translated(o, d.c)
-	start := o.LSN
-	if sh := d.takeOver.journal; sh != nil && sh.Led == o.Timeline && sh.LedStart != 0 {
-		start = sh.LedStart
-	}
-	next := d.lock.nextReign("take over")
-	next.Promoted = true
-	next.Adopted = true
-	next.Timeline = o.Timeline
-	next.Start = start
-	next.Last = o.LSN
-	next.Former = s.Name
-	next.Fenced = FenceStopped
-	next.Actor = t.By
-	next.Why = strings.TrimSuffix("from "+t.Manager+": "+t.Why, ": ")
+	k, s := d.keys(), d.in.Self
+	next := d.adoptedReign()
 	if s.Shadow && !d.watchdog.armed() {
 		// If this manager exits now, the restarted manager does not know whether the term has begun, and
 		// leaves the server alone (S1). No other member may be elected until the manager's marker file
 		// records the take-over (E3).
 		next.name(&FailSafe{Successors: []Successor{{s.Name, s.Claim}}, For: Duration(d.session.ttl)})
 	}
-	txn := d.lock.takeTxn(next, dcs.Cond{Key: k.takeOver(), Modified: d.c.TakeOverRev}, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev},
-		dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev}, dcs.Cond{Key: k.settings(), Modified: d.c.SettingsRev})
-	txn.Then = append(txn.Then,
-		dcs.Op{Key: k.identity(), Value: encode(Identity{SystemID: o.SystemID, By: s.Name, Timeline: d.newestTimeline()})},
-		dcs.Op{Key: k.settings(), Value: encode(d.adoptedSettings())})
-	d.c.answer(k, &txn, Answer{ID: t.ID, Code: AnswerDone, Term: next.Term, Primary: s.Name})
+	txn := d.adoptionTxn(next)
+	_, seen := translated(&d.in.View.Obs, d.c)
 	if rules := inheritedRules(s.Name, &seen); rules != nil {
 		txn.Then = append(txn.Then, dcs.Op{Key: k.rules(), Value: encode(rules)})
-	}
-	for i := range d.c.Members {
-		if m := &d.c.Members[i]; m.Name != s.Name {
-			txn.If = append(txn.If, dcs.Cond{Key: k.member(m.Name), Modified: m.StatusRev}, dcs.Cond{Key: k.shadow(m.Name), Modified: m.ShadowRev})
-		}
 	}
 	d.syncSet.setAdopted(d.now)
 	d.lock.noteTaking()
 	txn.Then = append(txn.Then, dcs.Op{Key: k.term(next.Term), Value: encode(d.lock.termEntry(next))})
 	d.take(next, txn, true)
+}
+
+// adoptedReign returns the record of the first term.
+func (d grantArbiter) adoptedReign() Reign {
+	o, t := &d.in.View.Obs, &d.c.TakeOver
+	next := d.lock.nextReign("take over")
+	next.Promoted = true
+	next.Adopted = true
+	next.Timeline = o.Timeline
+	next.Start = o.LSN
+	if sh := d.takeOver.journal; sh != nil && sh.Led == o.Timeline && sh.LedStart != 0 {
+		next.Start = sh.LedStart
+	}
+	next.Last = o.LSN
+	next.Former = d.in.Self.Name
+	next.Fenced = FenceStopped
+	next.Actor = t.By
+	next.Why = strings.TrimSuffix("from "+t.Manager+": "+t.Why, ": ")
+	return next
+}
+
+// adoptionTxn returns the transaction that begins the first term and answers the request. It fails if the request,
+// this node's session, or any other member's status has changed.
+func (d grantArbiter) adoptionTxn(next Reign) dcs.Txn {
+	k, me := d.keys(), d.in.Self.Name
+	txn := d.lock.takeTxn(next, dcs.Cond{Key: k.takeOver(), Modified: d.c.TakeOverRev}, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev},
+		dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev}, dcs.Cond{Key: k.settings(), Modified: d.c.SettingsRev})
+	txn.Then = append(txn.Then,
+		dcs.Op{Key: k.identity(), Value: encode(Identity{SystemID: d.in.View.Obs.SystemID, By: me, Timeline: d.newestTimeline()})},
+		dcs.Op{Key: k.settings(), Value: encode(d.adoptedSettings())})
+	d.c.answer(k, &txn, Answer{ID: d.c.TakeOver.ID, Code: AnswerDone, Term: next.Term, Primary: me})
+	for i := range d.c.Members {
+		if m := &d.c.Members[i]; m.Name != me {
+			txn.If = append(txn.If, dcs.Cond{Key: k.member(m.Name), Modified: m.StatusRev}, dcs.Cond{Key: k.shadow(m.Name), Modified: m.ShadowRev})
+		}
+	}
+	return txn
 }
 
 // newestTimeline returns the highest timeline of any member's data. Later promotions use higher

@@ -55,6 +55,9 @@ type Attachment struct {
 	// Together is the number of servers that took part in the last reform (cluster reconfiguration),
 	// or 0 if unknown.
 	Together int `json:"together,omitempty"`
+	// Master is true if the member's dssserver holds [LockDSS]. Only a take-over needs it, so an engine may leave it false
+	// while any agent serves the locks.
+	Master bool `json:"master,omitempty"`
 }
 
 // StorageMemory is the part of a [Machine] that holds the state used with shared storage
@@ -119,6 +122,10 @@ func (d storageArbiter) trigger() Trigger {
 		return TriggerSteady
 	}
 	switch {
+	case d.state == StateStarting && shadowed(d.in.Self, d.in.View.Cluster):
+		return TriggerShadow
+	case d.state == StateStarting && d.adopting():
+		return TriggerSteady // the servers may still belong to the other HA tool (S2)
 	case d.server.otherDatabase():
 		return TriggerForeign // shared storage cannot be replaced by a copy, even if its database is unused
 	case d.in.View.Closing:
@@ -163,7 +170,7 @@ func (a *Attachment) fenced() bool { return a != nil && a.Fenced }
 func (d storageArbiter) inStorageStarting() Trigger {
 	o := &d.in.View.Obs
 	switch {
-	case !d.in.View.ObsKnown, !d.server.fresh(), !d.session.recordsLoaded, d.in.Self.Shadow, d.c.Identity.SystemID == "":
+	case !d.in.View.ObsKnown, !d.server.fresh(), !d.session.recordsLoaded, d.c.Identity.SystemID == "":
 		return TriggerSteady
 	case o.Data != DataPresent, o.SystemID == "", o.Storage == nil:
 		return TriggerSteady
@@ -238,14 +245,16 @@ func (d storageArbiter) duty() {
 // each member's instance must have been created beforehand.
 func (d storageArbiter) dutyStorageStarting() {
 	o := &d.in.View.Obs
+	if d.adopting() {
+		d.dutyTakeOver()
+		return
+	}
 	if !d.session.recordsLoaded || !d.server.fresh() {
 		return
 	}
 	_, restoring := o.Warnings.Get(AlarmRestoring)
 	awaitsRestore := restoring && o.Data == DataNone
 	switch {
-	case d.in.Self.Shadow:
-		d.setProblem(cause.NoStorageShadow, "shadow mode does not support clusters on shared storage; remove Shadow from the configuration")
 	case !d.in.Self.CanShare:
 		d.setProblem(cause.NoStorageEngine, "the cluster's settings have Arbitration shared storage, which this member's engine does not support")
 	case awaitsRestore && d.c.Identity.SystemID != "" && (d.in.Self.Source == nil || d.in.Self.CanInit):

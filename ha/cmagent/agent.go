@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gausskit/gausskit/internal/engine/othermanager"
 	"github.com/gausskit/gausskit/internal/host/filelock"
 )
 
@@ -62,6 +64,9 @@ type Config struct {
 	Instances   []Local
 	AnswerLimit time.Duration // store timeout for a lock request, at most MaxAnswerLimit; 0 means DefaultAnswerLimit
 	Logger      *zap.Logger   // nil disables logging
+	// TakenOver lets Listen replace the socket of a cm_agent that has exited, which the servers that it started keep open.
+	// Set it only after ha.Admin.TakeOver has recorded the locks of those servers.
+	TakenOver bool
 }
 
 func (c *Config) check() error {
@@ -123,7 +128,7 @@ func Listen(cfg Config) (*Agent, error) {
 		a.log = zap.NewNop()
 	}
 	var err error
-	if a.lock, err = claim(cfg.Path); err != nil {
+	if a.lock, err = claim(cfg.Path, cfg.TakenOver); err != nil {
 		return nil, err
 	}
 	if a.socket, err = net.ListenUnix("unix", &net.UnixAddr{Name: cfg.Path, Net: "unix"}); err == nil {
@@ -141,7 +146,7 @@ func Listen(cfg Config) (*Agent, error) {
 // claim acquires the socket's lock file and removes any stale socket. Before the removal it checks
 // that no other program is listening, because the real cm_agent ignores the lock file. The lock
 // file is never removed, because two processes could then lock the old and the new file at once.
-func claim(path string) (*os.File, error) {
+func claim(path string, takenOver bool) (*os.File, error) {
 	f, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("cmagent: listen: %w", err)
@@ -150,8 +155,14 @@ func claim(path string) (*os.File, error) {
 	if err := filelock.Try(f); err != nil {
 		return fail(fmt.Errorf("%w: %s", ErrInUse, path))
 	}
-	if c, err := net.DialTimeout("unix", path, writeTimeout); err == nil {
-		return fail(errors.Join(fmt.Errorf("%w: %s", ErrInUse, path), c.Close()))
+	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
+	defer cancel()
+	switch kind := new(othermanager.AgentWatch).Identify(ctx, path); {
+	case kind == othermanager.NoAgent:
+	case kind != othermanager.Orphaned:
+		return fail(fmt.Errorf("%w: %s", ErrInUse, path))
+	case !takenOver:
+		return fail(fmt.Errorf("%w: %s: servers that CM has started are still running; stop them on all hosts, or migrate in shadow mode", ErrInUse, path))
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fail(fmt.Errorf("cmagent: listen: %w", err))
@@ -246,7 +257,11 @@ func (a *Agent) accept(ctx context.Context, group *errgroup.Group, socket *net.U
 		a.mu.Lock()
 		delete(a.conns, c)
 		a.mu.Unlock()
-		a.log.Info("client disconnected", zap.Stringer("client", c), zap.Error(err))
+		level := zap.InfoLevel
+		if _, known := c.known(); !known && errors.Is(err, io.EOF) { // a check of the socket
+			level = zap.DebugLevel
+		}
+		a.log.Log(level, "client disconnected", zap.Stringer("client", c), zap.Error(err))
 		return nil
 	})
 }

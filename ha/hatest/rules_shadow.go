@@ -36,13 +36,19 @@ func checkShadow(in *ha.Input, d *ha.Decision) error {
 			}
 		case begins && a.Kind == ha.ActStop && d.Machine.Taking == 0 && d.From == ha.StateStarting:
 			return fmt.Errorf("S2: during a take-over, the manager stops its server before it is able to begin the first term")
-		case begins && a.Kind == ha.ActAcquire:
+		case begins && (a.Kind == ha.ActAcquire || (d.From == ha.StateStarting && adoptsLists(a))):
 			if err := checkBegin(in, a, c); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// adoptsLists reports whether an action begins a term on shared storage.
+func adoptsLists(a *ha.Action) bool {
+	_, found := put(a, "/state/reign")
+	return found && a.Kind == ha.ActResources
 }
 
 // checkBegin checks the transaction that starts the first term after shadow mode. It must fail if

@@ -81,7 +81,7 @@ func TestHandBackToCM(t *testing.T) {
 }
 
 func TestShadowMemberRunsNoProbeOrHook(t *testing.T) {
-	m, checks := &Member{}, 0
+	m, checks := &Member{takenOver: make(chan struct{})}, 0
 	m.cfg.Store(&Config{Shadow: true})
 	m.notifier = newNotifier(m.Config, zap.NewNop())
 	probes := []ha.Probe{{Check: func(context.Context) (ha.ProbeVerdict, string) { checks++; return ha.ProbeHealthy, "" }}}

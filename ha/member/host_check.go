@@ -54,7 +54,7 @@ func (c *Config) SystemWarnings(ctx context.Context) (list []*Problem) {
 	for _, program := range h.installedPrograms(ctx, as) {
 		add("server.programs", hostcheck.Program(ctx, program))
 	}
-	return list
+	return append(list, c.agentWarnings()...)
 }
 
 // boundPort is an address that a member listens on, and the key that sets it.

@@ -37,7 +37,7 @@ func (o *InitOptions) readInstallation() (x gssdr.Installation, err error) {
 		return x, err
 	}
 	if x.DSSHome != "" {
-		return x, fmt.Errorf("%s describes a cluster on shared storage, which has no shadow mode; see docs/opengauss/shared-storage.md", o.Adopt)
+		return x, fmt.Errorf("%s describes a cluster on shared storage; write its member files as in docs/deploy/migrate-cm.md#shared-storage", o.Adopt)
 	}
 	var members []string
 	for _, s := range x.Servers {

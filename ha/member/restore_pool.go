@@ -32,15 +32,18 @@ type poolDatabase struct {
 	known string
 }
 
-// newSharedEngine adapts an engine. If the instance's release has no backups, only setup.restore and a copy are errors.
+// newSharedEngine adapts an engine. If the instance's release has no backups, only setup.restore and a second site are errors.
 func (c *Config) newSharedEngine(e *opengauss.SharedEngine, cfg opengauss.SharedConfig) (*sharedEngine, error) {
 	shared := &sharedEngine{SharedEngine: e, cfg: cfg}
+	shared.shadowed.Store(c.Shadow)
 	storage, serr := c.host().storage()
 	account, aerr := c.host().account()
 	if err := errors.Join(serr, aerr); err != nil && c.restores() {
 		return nil, errors.Join(c.origin.problem("setup.restore", "%v", err), e.Close())
 	} else if err != nil && c.copiesPool() {
 		return nil, errors.Join(c.origin.problem("standbyOf", "%v", err), e.Close())
+	} else if err != nil && c.pairsPools() {
+		return nil, errors.Join(c.origin.problem("replication.otherCluster", "%v", err), e.Close())
 	} else if err != nil {
 		return shared, nil
 	}
@@ -69,6 +72,9 @@ func (c *Config) newSharedEngine(e *opengauss.SharedEngine, cfg opengauss.Shared
 // Observe reports no data while the storage waits for setup.restore, so that no member starts a server.
 func (e *sharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	o, err := e.SharedEngine.Observe(ctx)
+	if e.shadowed.Load() {
+		return o, err
+	}
 	if err == nil && e.copy != nil && !o.Running { // gs_ctl empties the data directory
 		if waits, err := e.awaitsCopy(); err != nil || waits {
 			return e.awaitingCopy(o), err
@@ -117,6 +123,9 @@ func (db *poolDatabase) inspect(systemID string) (pending bool, err error) {
 
 // Init implements [ha.Initialiser] for setup.restore and standbyOf.
 func (e *sharedEngine) Init(ctx context.Context) error {
+	if e.cfg.Config.UpgradeHome != "" {
+		return errors.New("a restore or a copy cannot choose between two releases; remove server.upgradePrograms")
+	}
 	if e.copy != nil {
 		return e.copySource(ctx)
 	}

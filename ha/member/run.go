@@ -47,8 +47,9 @@ type Member struct {
 
 	pageDamage atomic.Pointer[pageDamage] // found before the current rejoin
 
-	tookOver atomic.Bool             // the node has left shadow mode
-	observer atomic.Pointer[ha.Node] // answers health checks after a hand-back; nil until then
+	tookOver  atomic.Bool             // the node has left shadow mode
+	takenOver chan struct{}           // closed when tookOver is set
+	observer  atomic.Pointer[ha.Node] // answers health checks after a hand-back; nil until then
 
 	storeNode  control.Process // nil with an external etcd
 	pairFencer *pairFencer
@@ -95,7 +96,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if err := setaside.CheckFinished(cfg.journalDir()); err != nil {
 		return nil, err
 	}
-	m := &Member{disks: cfg.diskMonitor(), clocks: clocks.NewWatch(string(cfg.Name)), restarts: make(chan struct{}, 1)}
+	m := &Member{disks: cfg.diskMonitor(), clocks: clocks.NewWatch(string(cfg.Name)), restarts: make(chan struct{}, 1), takenOver: make(chan struct{})}
 	m.journal, m.holds = journal, make(chan struct{})
 	m.cfg.Store(&cfg)
 	m.life, m.end = context.WithCancel(context.Background())

@@ -22,7 +22,9 @@ func (m *Member) inCharge() bool {
 // stateChanged notes the end of shadow mode, and passes the change on to hooks.changed.
 func (m *Member) stateChanged(c ha.StateChange) {
 	if !slices.Contains([]ha.State{ha.StateShadow, ha.StateStarting, ha.StatePromoting, ha.StateStopped}, c.To) {
-		m.tookOver.Store(true)
+		if !m.tookOver.Swap(true) {
+			close(m.takenOver)
+		}
 	}
 	if m.inCharge() {
 		m.notifier.changed(c)

@@ -5,20 +5,14 @@ package member
 
 import (
 	"context"
-	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"go.uber.org/zap"
+	"sync/atomic"
 
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/cmagent"
-	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 func (c *Config) sharesStorage() bool {
@@ -53,6 +47,7 @@ type sharedEngine struct {
 	cfg      opengauss.SharedConfig
 	database *poolDatabase // nil if the release has no backups
 	copy     *poolCopy     // nil unless the pool is filled from another one
+	shadowed atomic.Bool   // the instance still belongs to CM
 }
 
 // sharedConfig extends the engine's configuration for shared storage.
@@ -81,42 +76,6 @@ func (c *Config) sharedConfig(db opengauss.Config) (opengauss.SharedConfig, erro
 		c.SharedStorage(&cfg)
 	}
 	return cfg, nil
-}
-
-// serveAgent starts a replacement for the agent of CM, the openGauss cluster manager. Both
-// dssserver and gaussdb need the agent for their whole lifetime, so the agent must run before the
-// node starts them. serveAgent fails while CM or another manager serves the socket.
-func (m *Member) serveAgent(store dcs.Store) error {
-	e, ok := m.engine.(*sharedEngine)
-	if !ok {
-		return nil
-	}
-	c := m.Config()
-	data, err := os.Stat(c.DataDir)
-	if err != nil {
-		return fmt.Errorf("on shared storage, the database instance must be created before its manager starts: %w", err)
-	}
-	locals, err := cmagent.Locals(store, c.Cluster, e.cfg.Instance)
-	if err != nil {
-		return err
-	}
-	socket := cmagent.SocketPath(e.cfg.Config.Home)
-	agent, err := cmagent.Listen(cmagent.Config{Path: socket, Instances: locals, Logger: m.log.Logger})
-	if err != nil {
-		return err
-	}
-	m.workers.Go(func() {
-		if err := agent.Serve(m.life); err != nil {
-			m.log.Error("cannot serve the member list to dssserver and gaussdb; restart the manager", zap.Error(err))
-		}
-	})
-	if owner := atomicfile.OwnerOf(data); owner.Set && os.Geteuid() == 0 {
-		if err := os.Lchown(socket+".lock", owner.UID, owner.GID); err != nil { // the next manager may not be root
-			return err
-		}
-		return os.Lchown(socket, owner.UID, owner.GID) // only its owner can connect
-	}
-	return nil
 }
 
 // fenceProgram is the [ha.Fencer] that runs storage.fence.

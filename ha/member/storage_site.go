@@ -58,7 +58,7 @@ func (e *sharedEngine) checkCopy() error {
 	if waits, _ := e.awaitsCopy(); !waits || r.Can(release.CrossClusterStorage) { // every observation reports unreadable storage
 		return nil
 	}
-	return fmt.Errorf("release %s cannot copy %s to shared storage, because %s; use 6.0.1 or 7.0 at both sites", r, e.copy.source, unsupported.PoolCopy)
+	return fmt.Errorf("release %s cannot copy %s to shared storage, because %s; use 7.0 at both sites", r, e.copy.source, unsupported.PoolCopy)
 }
 
 // awaitingCopy returns the observation of a member whose server must not start yet.

@@ -28,24 +28,11 @@ func TestSupportMatrixHasTheUnsupportedFeatures(t *testing.T) {
 		t.Fatal(err)
 	}
 	impossible := "| feature | with | because | in the server's source |\n|---|---|---|---|\n"
-	missing := map[unsupported.Mode][]string{}
 	for _, f := range unsupported.All() {
-		if f.Reason == "" {
-			missing[f.With] = append(missing[f.With], featureName(f))
-		} else {
-			impossible += strings.Replace(fmt.Sprintf("| %s | %s | %s | %s |\n", featureName(f), f.With, f.Reason, f.Source), "|  |", "| |", 1)
-		}
+		impossible += strings.Replace(fmt.Sprintf("| %s | %s | %s | %s |\n", featureName(f), f.With, f.Reason, f.Source), "|  |", "| |", 1)
 	}
-	unimplemented := ""
-	for _, mode := range []unsupported.Mode{unsupported.OpenGauss, unsupported.DCF, unsupported.SharedStorage} {
-		if len(missing[mode]) > 0 {
-			unimplemented += fmt.Sprintf("- With %s: %s.\n", mode, strings.Join(missing[mode], "; "))
-		}
-	}
-	for _, want := range []string{impossible, unimplemented} {
-		if !strings.Contains(string(page), "\n\n"+want+"\n") {
-			t.Errorf("support.md lacks this paragraph:\n%s", want)
-		}
+	if !strings.Contains(string(page), "\n\n"+impossible+"\n") {
+		t.Errorf("support.md lacks this table:\n%s", impossible)
 	}
 }
 
@@ -104,10 +91,13 @@ func TestUnsupportedFeaturesAreRefusedWithTheirReason(t *testing.T) {
 				t.Errorf("%s with %s: the error is %v, want %q", key, f.With, err, f.Refusal())
 			}
 		}
-		if len(f.Keys) > 0 || f.Reason == "" || f.Implicit {
+		if len(f.Keys) > 0 || f.Implicit {
 			continue
 		}
-		if f.Reason == unsupported.RestoreInPlace || f.Reason == unsupported.PoolCopy { // the tests on real servers check these
+		switch f.Reason {
+		case unsupported.RestoreInPlace, unsupported.PoolCopy: // the tests on real servers check these
+			continue
+		case unsupported.PoolWAL, unsupported.PoolLayout: // packages dssdb and gausscatalog check these
 			continue
 		}
 		refusal := fmt.Sprint(checkFile(f.With, samples[f.Name]))

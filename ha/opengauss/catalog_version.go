@@ -6,6 +6,7 @@ package opengauss
 import (
 	"context"
 	"fmt"
+	"strconv"
 
 	"go.uber.org/zap"
 
@@ -43,6 +44,15 @@ func (c *Client) catalogVersion(ctx context.Context) (version int, err error) {
 	return version, err
 }
 
+// systemID identifies the database to which a record of its catalog version belongs.
+func (ug *upgrader) systemID(ctx context.Context) (string, error) {
+	if ug.shared == nil {
+		return ug.control.systemID(ctx)
+	}
+	id, err := ug.shared.systemID()
+	return strconv.FormatUint(id, 10), err
+}
+
 // catalogWarnings reports an unfinished upgrade, and programs that do not match the catalogs.
 func (ug *upgrader) catalogWarnings(ctx context.Context, found ha.Warnings) ha.Warnings {
 	pin, err := gausscatalog.ReadPin(ug.cfg.DataDir)
@@ -61,7 +71,7 @@ func (ug *upgrader) catalogWarnings(ctx context.Context, found ha.Warnings) ha.W
 // another one. After a failure, the next inspection tries again.
 func (ug *upgrader) recordCatalog(ctx context.Context) (warning string) {
 	version, err := ug.watch.catalogVersion(ctx)
-	id, iderr := ug.control.systemID(ctx)
+	id, iderr := ug.systemID(ctx)
 	if err != nil || iderr != nil {
 		return ""
 	}
@@ -93,7 +103,7 @@ func (ug *upgrader) checkCatalog(ctx context.Context) error {
 	if !ug.dir.MayBeMarked(gsdata.CatalogMarker) {
 		return nil
 	}
-	id, _ := ug.control.systemID(ctx) // after an error, the identifier matches no record
+	id, _ := ug.systemID(ctx) // after an error, the identifier matches no record
 	c, err := ug.dir.Catalog(id)
 	if err != nil {
 		return fmt.Errorf("%w safely: %w", ha.ErrWouldNotStart, err)

@@ -14,6 +14,8 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
+const productName = "openGauss"
+
 // addInspection adds two kinds of finding to an observation: missing files, and conditions that
 // block commits or prevent WAL removal.
 func (mo *monitor) addInspection(pid int, o *ha.Observation) {
@@ -32,7 +34,7 @@ func (mo *monitor) addInspection(pid int, o *ha.Observation) {
 	}
 	mo.archive.Observe(o, mo.inBackground)
 	mo.archiving.observe(o, mo.inBackground, mo.peers.compareArchiving)
-	o.ServerProduct = "openGauss"
+	o.ServerProduct = productName
 	mo.files.observe(pid, o)
 	mo.slots.logical.Load().report(o)
 }
@@ -73,19 +75,23 @@ func (mo *monitor) inspect(ctx context.Context, primary bool, end ha.LSN) (found
 		mo.findOtherManager(ctx)
 	}
 	found.Warnings = mo.upgrader.catalogWarnings(ctx, found.Warnings)
-	// The installed programs may be newer than the running server, so ask the server.
-	rows, err := mo.watch.probeQuery(ctx, "SELECT opengauss_version()")
-	if err != nil {
+	if found.Version, err = mo.watch.serverVersion(ctx); err != nil {
 		return found, err
-	}
-	for _, row := range slices.Concat(rows...) {
-		found.Version = row.Field("opengauss_version")
 	}
 	slots, err := mo.watch.measureSlots(ctx, end, &found)
 	if err == nil && mo.cfg.DCF { // KeepSlots is not called
 		mo.slots.noteLogicalSlots(ctx, slots)
 	}
 	return found, err
+}
+
+// serverVersion asks the server, because the installed programs may be newer.
+func (c *Client) serverVersion(ctx context.Context) (version string, err error) {
+	rows, err := c.probeQuery(ctx, "SELECT opengauss_version()")
+	for _, row := range slices.Concat(rows...) {
+		version = row.Field("opengauss_version")
+	}
+	return version, err
 }
 
 // measureSlots adds the WAL that each slot retains on a server whose WAL ends at the given position.

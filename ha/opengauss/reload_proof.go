@@ -82,6 +82,11 @@ func (mc *managedConfig) checkNextStart(ctx context.Context, in *installed) erro
 			return err
 		}
 	}
+	return mc.checkParses(ctx, in, f)
+}
+
+// checkParses returns [ha.ErrWouldNotStart] if the programs reject a file.
+func (mc *managedConfig) checkParses(ctx context.Context, in *installed, f *conf.File) error {
 	fault, _ := mc.parseFault(ctx, in, f) // an inconclusive check does not block a restart
 	if fault == "" {
 		return nil

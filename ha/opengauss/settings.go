@@ -248,6 +248,9 @@ func (e *Engine) CheckRestart(ctx context.Context) error {
 }
 
 func (mc *managedConfig) checkRestart(ctx context.Context, in *installed) error {
+	if mc.shared != nil {
+		return mc.checkSharedStart(ctx, in)
+	}
 	c, err := mc.conf.Load()
 	if c == nil || err != nil {
 		return err

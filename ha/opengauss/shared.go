@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/engine/othermanager"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/host/posix"
 	"github.com/gausskit/gausskit/internal/message/cause"
@@ -56,10 +57,11 @@ type SharedConfig struct {
 // primary from CM's agent socket, so serve that socket with package ha/cmagent before starting the
 // node. Create a SharedEngine with NewShared. It is safe for concurrent use.
 type SharedEngine struct {
-	cfg  SharedConfig
-	db   *Engine // provides the instance's programs, processes and sessions
-	dss  postmaster.Child
-	home os.FileInfo // the DSS home directory
+	cfg   SharedConfig
+	db    *Engine // provides the instance's programs, processes and sessions
+	dss   postmaster.Child
+	home  os.FileInfo // the DSS home directory
+	agent othermanager.AgentWatch
 
 	stored func() (storedControl, error) // calls readStored; replaced for simulated storage, which has no DSS volumes
 }
@@ -69,6 +71,7 @@ var (
 	_ ha.StorageFollower = (*SharedEngine)(nil)
 	_ ha.Claimer         = (*SharedEngine)(nil)
 	_ ha.Notifier        = (*SharedEngine)(nil)
+	_ ha.RestartChecker  = (*SharedEngine)(nil)
 )
 
 // errShared is returned by operations that would move or copy data.
@@ -113,6 +116,7 @@ func NewShared(cfg SharedConfig) (*SharedEngine, error) {
 	if cfg.SystemID == nil {
 		e.cfg.SystemID = e.readSystemID
 	}
+	db.shared.systemID = e.cfg.SystemID
 	e.stored = e.readStored
 	if db.shared.dual, err = e.dualParameters(); err != nil {
 		return nil, errors.Join(fmt.Errorf("opengauss: OtherCluster: %w", err), db.Close())
@@ -131,7 +135,8 @@ func (e *SharedEngine) dssPID() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if pid, err := strconv.Atoi(strings.Trim(string(text), " \x00\r\n\t")); err == nil && postmaster.WorksIn(pid, e.home, dssProgram) {
+	pid, err := strconv.Atoi(strings.Trim(string(text), " \x00\r\n\t"))
+	if err == nil && (postmaster.WorksIn(pid, e.home, dssProgram) || postmaster.StartedFor(pid, e.home, dssProgram)) { // CM starts it elsewhere
 		return pid, nil
 	}
 	pids, err := postmaster.ProcessesIn(e.home, dssProgram) // a process that has not written its pid file yet
@@ -172,10 +177,11 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	o.Running = srv.Runs() && storage != 0
 	note("cannot identify the database on the storage", e.observeStorage(&o))
 	if !e.cfg.Unfenced {
-		r, err := e.cfg.DSS.Registration(ctx, e.cfg.Instance)
+		r, err := e.dsscmd().Registration(ctx, e.cfg.Instance)
 		note("cannot determine whether this host may write", err)
 		o.Storage.Fenced = err == nil && r.State == dss.RegNone
 	}
+	e.observeAgent(ctx, &o)
 	if srv.PID != 0 {
 		s, spoke, err := e.ask(ctx)
 		o.Answers = spoke
@@ -201,17 +207,21 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	return o, nil
 }
 
-// addInspection adds the use of connections, and the WAL that slots retain. It skips a server in a reform, whose queries block.
+// addInspection adds the use of connections, the WAL that slots retain, the version and the state of the catalogs.
+// It skips a server in a reform, whose queries block.
 func (e *SharedEngine) addInspection(pid int, o *ha.Observation) {
 	if !o.Writable && !o.Streaming {
 		return
 	}
+	o.ServerProduct = productName
 	primary := o.Writable
 	e.db.monitor.inspector.Apply(pid, o, e.db.inBackground, func(ctx context.Context) (found engine.Inspection, err error) {
 		e.db.watch.countSessions(ctx, &found)
 		if primary {
 			e.db.watch.measureSharedSlots(ctx, &found)
 		}
+		found.Warnings = e.db.upgrader.catalogWarnings(ctx, found.Warnings)
+		found.Version, _ = e.db.watch.serverVersion(ctx) // the next inspection repeats a failed query
 		return found, nil
 	})
 }
@@ -323,7 +333,7 @@ func (e *SharedEngine) FenceHost(ctx context.Context, instance int) error {
 			return e.db.failed("fence", err)
 		}
 	}
-	f, err := e.cfg.DSS.Fence(ctx, instance, dss.FenceOptions{})
+	f, err := e.dsscmd().Fence(ctx, instance, dss.FenceOptions{})
 	if err == nil {
 		e.db.log.Info("fenced", zap.Int("instance", instance), zap.Int("attempts", f.Attempts), zap.Duration("elapsed", f.Elapsed))
 	}

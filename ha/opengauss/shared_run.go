@@ -87,7 +87,7 @@ func (e *SharedEngine) prepare() error {
 			return fmt.Errorf("cannot prepare the log of the CM client library: %w", err)
 		}
 	}
-	socket := filepath.Join(valueOf(env, "GAUSSHOME"), "bin", "agent.socket") // cmagent.SocketPath
+	socket := e.agentSocket()
 	if ok, err := engine.Exists(socket); !ok {
 		return errors.Join(fmt.Errorf(
 			"no agent is listening on %s; gaussdb and dssserver need the agent to find out which instance is primary (see package ha/cmagent)",
@@ -112,7 +112,7 @@ func (e *SharedEngine) register(ctx context.Context) error {
 	if e.cfg.Unfenced {
 		return nil
 	}
-	return e.cfg.DSS.Register(ctx)
+	return e.dsscmd().Register(ctx)
 }
 
 func (e *SharedEngine) startDSS(ctx context.Context) error {
@@ -121,7 +121,7 @@ func (e *SharedEngine) startDSS(ctx context.Context) error {
 		return err
 	}
 	defer log.Close()
-	cmd := e.command(filepath.Join(filepath.Dir(e.cfg.DSS.Path), dssProgram), "-D", e.cfg.DSS.Home)
+	cmd := e.command(filepath.Join(filepath.Dir(e.dsscmd().Path), dssProgram), "-D", e.cfg.DSS.Home)
 	cmd.Dir = e.cfg.DSS.Home
 	pid, err := cmd.Detach(log)
 	if err != nil {
@@ -134,7 +134,7 @@ func (e *SharedEngine) startDSS(ctx context.Context) error {
 		if ended, err := e.dss.Reap(dssProgram); ended {
 			return false, fmt.Errorf("dssserver exited, see %s: %w", log.Name(), errors.Join(err, errGone))
 		}
-		s, err := e.cfg.DSS.Status(ctx)
+		s, err := e.dsscmd().Status(ctx)
 		if ctx.Err() == nil {
 			silent = err
 		}
@@ -156,8 +156,11 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 	if mode != runAlone {
 		args = append(args, "-z", string(mode))
 	}
-	args = append(args, e.cfg.tlsOptions()...)
-	cmd := e.command(filepath.Join(e.db.programs.current().Home, "bin", gsproc.Program), args...)
+	server, err := e.db.programs.server(ctx, append(args, e.cfg.tlsOptions()...)...)
+	if err != nil {
+		return err
+	}
+	cmd := e.command(server.Path, server.Args...)
 	cmd.Dir = e.db.cfg.DataDir
 	e.db.noteStart()
 	pid, err := cmd.Detach(log)

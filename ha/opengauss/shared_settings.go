@@ -15,8 +15,9 @@ import (
 
 // sharedMode is set in the instance of a SharedEngine.
 type sharedMode struct {
-	listen string            // Config.Listen, without its default
-	dual   map[string]string // the parameters for Config.OtherCluster
+	listen   string                 // Config.Listen, without its default
+	dual     map[string]string      // the parameters for Config.OtherCluster
+	systemID func() (uint64, error) // SharedConfig.SystemID
 }
 
 // withDual adds the parameters for another cluster on shared storage, if there is one.

@@ -29,7 +29,7 @@ func (e *Engine) ServeUpgrade(ctx context.Context, request []byte) (answer []byt
 	var s gausscatalog.State
 	u := catalogUpgrade{gate: e.gate, managed: e.managed, programs: e.programs, own: e.own, client: newClient(e.own)}
 	defer u.client.Close()
-	u.server = gausscatalog.Server{Query: u.query, Gsql: u.gsql, Log: e.log}
+	u.server = gausscatalog.Server{Query: u.query, Gsql: u.gsql, Log: e.log, SharedStorage: e.shared != nil}
 	switch r.Action {
 	case gausscatalog.Inspect:
 	case gausscatalog.Check:
@@ -52,8 +52,10 @@ func (e *Engine) ServeUpgrade(ctx context.Context, request []byte) (answer []byt
 
 // setPin also works while the server is down, because an undo must reach programs that do not start.
 func (ug *upgrader) setPin(ctx context.Context, pin gausscatalog.Pin) error {
-	if err := ug.dir.CheckUsable(); err != nil {
-		return err
+	if ug.shared == nil { // on shared storage, the directory has only the instance's files
+		if err := ug.dir.CheckUsable(); err != nil {
+			return err
+		}
 	}
 	if _, err := pin.Arguments(ug.programs.pinned(pin).catalog(ctx)); err != nil {
 		return err
@@ -121,6 +123,11 @@ func (u *catalogUpgrade) check(ctx context.Context, span gausscatalog.Span, s *g
 	primary := row[0].Value == "f"
 	old := u.with(span.From)
 	next := u.with(span.To)
+	if u.managed.shared != nil && (span.From != span.To || len(u.programs.all) > 1) {
+		if err := gausscatalog.CheckStorage(span, next.Home); err != nil {
+			return err
+		}
+	}
 	if primary {
 		s.Outdated, err = u.server.Outdated(ctx, span, old.Home)
 	}
@@ -191,8 +198,9 @@ func (u *catalogUpgrade) query(ctx context.Context, database, sql string) (rows 
 func (u *catalogUpgrade) gsql(ctx context.Context, database string, working int, input []byte) (command.Output, error) {
 	cfg := &u.managed.cfg
 	// Some scripts reset search_path, which must not select the path that a database's owner has set.
+	socketDir := filepath.Dir(u.managed.procs.Socket(filepath.Join(cfg.RunDir, "socket")))
 	target := fmt.Sprintf("%s options='-c search_path=pg_catalog' application_name=%s backend_version=%d",
-		connString(cfg.RunDir, cfg.Port, u.managed.dir.UserName, database), gausscatalog.SessionName, working)
+		connString(socketDir, cfg.Port, u.managed.dir.UserName, database), gausscatalog.SessionName, working)
 	cmd := u.programs.current().cmd(Program{Name: "gsql", Args: []string{"-X", "-q", "-A", "-t", "-v", "ON_ERROR_STOP=on", "-d", target}})
 	cmd.Stdin = input
 	return cmd.Run(ctx)

@@ -246,6 +246,9 @@ func (u *catalogUpgrade) runScripts(ctx context.Context, actions ...gausscatalog
 			}
 		}
 		after, err := u.until(ctx, func(c *ha.Cluster) string {
+			if c.Settings.Arbitration == ha.ArbitrationStorage {
+				return "" // every member has the primary's WAL
+			}
 			for i := range c.Members {
 				m := &c.Members[i]
 				if behind := m.Alive() && m.Status.Streaming && m.Status.LSN < ha.LSN(v[primary].End); behind && c.Grant.Term == before.Grant.Term {
@@ -304,8 +307,12 @@ func recovering(c *ha.Cluster, restarted map[ha.MemberID]int) string {
 		return fmt.Sprintf("%s is checking its data", pending)
 	}
 	for i := range c.Members {
-		if m := &c.Members[i]; restarted[m.Name] > 0 && m.Status.Lags {
+		switch m := &c.Members[i]; {
+		case restarted[m.Name] == 0:
+		case m.Status.Lags:
 			return fmt.Sprintf("%s is catching up", m.Name)
+		case c.Settings.Arbitration == ha.ArbitrationStorage && !m.Status.Streaming && !m.Status.Writable:
+			return fmt.Sprintf("%s has not joined the primary yet", m.Name)
 		}
 	}
 	return ""

@@ -78,15 +78,15 @@ const (
 	storageDigest = gsql + `postgres -c "SELECT count(*), md5(string_agg(id || note, '' ORDER BY id)) FROM notes"`
 )
 
-// newStorageSites starts both clusters and a writer. Like newLab, it may return nil.
-func newStorageSites(t *testing.T) *storageSites {
+// newStorageLab boots the hosts of north, and those of south if there are four. Like newLab, it may return nil.
+func newStorageLab(t *testing.T, hosts int) *storageSites {
 	t.Helper()
 	for _, name := range []string{"dssserver", "dss_contrl.sh", "dms_contrl.sh"} {
 		if _, err := os.Stat(filepath.Join(os.Getenv("GAUSSHOME"), "bin", name)); err != nil {
 			t.Skip("runs clusters on shared storage; needs an installation in GAUSSHOME that has " + name)
 		}
 	}
-	l := newLabOf(t, 4)
+	l := newLabOf(t, hosts)
 	if l == nil {
 		return nil
 	}
@@ -101,6 +101,17 @@ func newStorageSites(t *testing.T) *storageSites {
 	mirror := strings.NewReplacer("north", "south", "db1", "db3", "db2", "db4", ".0.1", ".0.3", ".0.2", ".0.4", ".0.3", ".0.1", ".0.4", ".0.2")
 	l.WriteFile(l.Path("north.xml"), xml, 0o644)
 	l.WriteFile(l.Path("south.xml"), mirror.Replace(xml), 0o644)
+	return s
+}
+
+// newStorageSites starts both clusters and a writer. Like newLab, it may return nil.
+func newStorageSites(t *testing.T) *storageSites {
+	t.Helper()
+	s := newStorageLab(t, 4)
+	if s == nil {
+		return nil
+	}
+	l := s.lab
 	for _, c := range []*site{s.north, s.south} {
 		s.install(c)
 	}

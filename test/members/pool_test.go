@@ -277,7 +277,11 @@ func (p *pool) wantPrimary(want *host) {
 // checkStandby checks that the standby can read every acknowledged row.
 func (p *pool) checkStandby(w *fixture.Writer, standby *host) {
 	p.Helper()
-	server, err := gausspgx.ParseConfig("postgres://app:Of_the_app1@" + standby.Address() + "/orders?sslmode=require&connect_timeout=5")
+	mode := "disable"
+	if p.rootCert != "" {
+		mode = "require"
+	}
+	server, err := gausspgx.ParseConfig("postgres://app:Of_the_app1@" + standby.Address() + "/orders?connect_timeout=5&sslmode=" + mode)
 	p.Must(err)
 	acks := w.Ledger.Snapshot()
 	rows := p.Rows(testbed.NewLoyalClient(server, "t", nil, p.Now))

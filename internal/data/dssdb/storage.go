@@ -15,12 +15,14 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/gausskit/gausskit/dms"
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/dss/volume"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/message/unsupported"
 )
 
 // SegmentSize is the size of a WAL segment on shared storage (miscinit.cpp: initDSSConf).
@@ -51,10 +53,31 @@ func Open(dataDir, home string) (*Storage, error) {
 	s.Data = s.settings[dms.ParamDataVG]
 	s.WAL = cmp.Or(s.settings[dms.ParamXLogVG], s.Data)
 	if s.Data == "" {
-		return nil, fmt.Errorf("%s does not set %s; backups of shared storage need openGauss 6.0.0 or later, where all instances share one WAL",
-			file, dms.ParamDataVG)
+		return nil, fmt.Errorf("%s does not set %s; %s", file, dms.ParamDataVG, needsOneWAL)
+	}
+	separate := false
+	_ = s.read(s.WAL, func(files *volume.FS) error { // each later access reports unreadable volumes
+		separate = hasInstanceWAL(files)
+		return nil
+	})
+	if separate {
+		return nil, fmt.Errorf("%s/%s exists; %s", s.WAL, firstInstanceWAL, needsOneWAL)
 	}
 	return s, nil
+}
+
+const (
+	firstInstanceWAL = "pg_xlog0"
+	needsOneWAL      = "backups and a second site on shared storage need openGauss 6.0.2 or later, because in earlier releases " + unsupported.PoolWAL
+)
+
+// hasInstanceWAL reports whether the WAL's volume group has the layout of 6.0.0 and 6.0.1.
+func hasInstanceWAL(files fs.FS) bool {
+	entries, _ := fs.ReadDir(files, ".") // an unreadable group has neither directory
+	has := func(name string) bool {
+		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == name })
+	}
+	return has(firstInstanceWAL) && !has("pg_xlog")
 }
 
 // read calls a function with the files of a volume group.

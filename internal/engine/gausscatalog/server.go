@@ -25,6 +25,8 @@ type Server struct {
 	// Gsql runs statements as the initial user in a session with the given working version, and stops at the first error.
 	Gsql func(ctx context.Context, database string, working int, input []byte) (command.Output, error)
 	Log  *zap.Logger
+
+	SharedStorage bool
 }
 
 // eachDatabase also visits the databases that are created meanwhile. Only during an upgrade does the server
@@ -110,7 +112,8 @@ func (v Server) apply(ctx context.Context, database string, r Request, at stage,
 			return err
 		}
 		v.Log.Info("running the catalog scripts", zap.String("database", database), zap.Strings("kinds", kinds), zap.Int("from", r.From), zap.Int("to", r.To))
-		if out, err := v.Gsql(ctx, database, r.From, scripts.transaction(database, kinds, to)); err != nil {
+		input := append([]byte(start(v.SharedStorage)), scripts.transaction(database, kinds, to)...)
+		if out, err := v.Gsql(ctx, database, r.From, input); err != nil {
 			return scriptFailure(out, err)
 		}
 		if at, err = v.stageOf(ctx, database, r.Span); err != nil || at != to {

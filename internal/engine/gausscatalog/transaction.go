@@ -73,10 +73,17 @@ const userObjects = `SELECT concat(o.kind, ' ', n.nspname, '.', o.name) AS entry
 ) o JOIN pg_namespace n ON n.oid = o.space
 WHERE o.id >= 16384 AND (n.oid >= 16384 OR n.oid = 2200) AND NOT EXISTS (SELECT 1 FROM pg_depend d WHERE d.objid = o.id AND d.deptype = 'e')`
 
-// With a repeatable read, objects that other sessions drop meanwhile stay visible. The timeout keeps
-// clients from queuing behind a script that waits for a long transaction, and the role turns event triggers off.
-const begin = `START TRANSACTION ISOLATION LEVEL REPEATABLE READ READ WRITE;
-SET IsInplaceUpgrade = on;
+// start returns the first statement of the scripts' transaction. With a repeatable read, objects that other sessions drop
+// meanwhile stay visible. Shared storage lacks that level, so there such a drop fails the final check, and the step must be repeated.
+func start(sharedStorage bool) string {
+	if sharedStorage {
+		return "START TRANSACTION ISOLATION LEVEL READ COMMITTED READ WRITE;\n"
+	}
+	return "START TRANSACTION ISOLATION LEVEL REPEATABLE READ READ WRITE;\n"
+}
+
+// The timeout keeps clients from queuing behind a script that waits for a long transaction, and the role turns event triggers off.
+const begin = `SET IsInplaceUpgrade = on;
 SET session_replication_role = replica;
 SET statement_timeout = 0;
 SET lockwait_timeout = '20s';
@@ -137,7 +144,7 @@ COMMIT;
 // a closing slash, gsql sends the rest of its input at once, and prints no more of them.
 const progressPrefix = "gausskit:"
 
-// transaction returns the input for gsql, whose syntax the scripts use.
+// transaction returns the input for gsql that follows [start]. The scripts use gsql's syntax.
 func (s *Scripts) transaction(database string, kinds []string, to stage) []byte {
 	var b strings.Builder
 	b.WriteString(begin + restoreViews)

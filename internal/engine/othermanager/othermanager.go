@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package othermanager recognizes other HA tools by their sessions on a PostgreSQL or openGauss
-// server.
+// server, and CM also by the socket of its agent.
 package othermanager
 
 import "strings"

@@ -127,3 +127,15 @@ func statusField(pid int, label string) []string {
 	}
 	return nil
 }
+
+// StartedFor reports whether a process runs a program whose option -D is the absolute path of dir. It is for programs
+// that keep the working directory of their parent.
+func StartedFor(pid int, dir os.FileInfo, program string) bool {
+	if name, err := programName(pid); err != nil || name != program || !Alive(pid) {
+		return false
+	}
+	line, _ := os.ReadFile(procPath(pid, "cmdline")) // an empty line names no directory
+	named := dataDirOf(strings.Split(string(line), "\x00"))
+	there, _ := os.Stat(named) // nil matches no directory
+	return filepath.IsAbs(named) && os.SameFile(there, dir)
+}

@@ -8,6 +8,7 @@ package postmaster
 import (
 	"context"
 	"errors"
+	"net"
 	"os"
 	"syscall"
 
@@ -73,3 +74,12 @@ func processesOf(int, os.FileInfo, []string) ([]int, error) { return nil, nil }
 func Catches(int, syscall.Signal) bool { return false }
 
 func openPath(string) (*os.File, error) { return nil, errors.ErrUnsupported }
+
+// Peer cannot identify a process on this platform.
+func Peer(net.Conn) (pid int, program string) { return 0, "" }
+
+// StartedFor cannot read a command line on this platform.
+func StartedFor(int, os.FileInfo, string) bool { return false }
+
+// MayRun cannot list the processes on this platform.
+func MayRun(string) bool { return true }

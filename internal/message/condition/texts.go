@@ -178,7 +178,7 @@ var causes = map[string]string{ // read-only
 	cause.NoSharedDatabase:    "the shared storage lacks the cluster's database",
 	cause.EarlierRecords:      "the store has the records of an earlier database",
 	cause.NoStorageEngine:     "its engine does not support shared storage",
-	cause.NoStorageShadow:     "shadow mode does not support shared storage",
+	cause.NoStorageShadow:     "shadow mode cannot observe shared storage that is already managed",
 	cause.SourceSilent:        "the source cluster does not respond",
 	cause.SourceHasNoPrimary:  "the source cluster has no primary",
 	cause.SourceLacksWrites:   "the source cluster may lack writes that this cluster acknowledged",

@@ -23,8 +23,8 @@ var alarmAdvice = append([]advice{ // read-only
 		code:     "no-primary",
 		messages: []string{"there is no primary"},
 		do: "The rest of this alarm's text and the members' alarms show what the election is waiting for. `gausskit failover --dry-run` shows " +
-			"why each member is not promoted. With DCF or shared storage, that command is refused: the database elects its primary, and " +
-			"waits for a majority, or until the lost member is fenced.",
+			"why each member is not promoted. With DCF, that command is refused: the database elects its primary once a majority runs. " +
+			"On shared storage, the lost member must be fenced first.",
 	},
 	{
 		code:     "cluster-stopped",

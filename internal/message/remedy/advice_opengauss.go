@@ -115,7 +115,7 @@ var sharedStorageProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.NoStorageShadow},
-		messages: []string{"shadow mode does not support clusters on shared storage; remove Shadow from the configuration"},
+		messages: []string{"shadow mode cannot observe shared storage that gausskit manages; remove Shadow from the configuration"},
 		do:       "Turn shadow mode off in the manager's configuration",
 	},
 }

@@ -20,9 +20,9 @@ type Feature struct {
 	With Mode
 	// Keys are the keys of the member file that the member refuses with Refusal.
 	Keys []string
-	// Name describes, in Markdown, a feature without such keys. If it has a Reason, the code that refuses it must give that too.
+	// Name describes, in Markdown, a feature without such keys. The code that refuses it must give the Reason.
 	Name string
-	// Reason is why the server makes the feature impossible or meaningless. It is empty if the feature is only not implemented.
+	// Reason is why the server makes the feature impossible or meaningless.
 	Reason string
 	// Source is the evidence in the server's code.
 	Source string
@@ -32,9 +32,6 @@ type Feature struct {
 
 // Refusal returns the message for one of the keys.
 func (f Feature) Refusal() string {
-	if f.Reason == "" {
-		return "is not implemented for " + string(f.With)
-	}
 	return "cannot be used with " + string(f.With) + ", because " + f.Reason
 }
 
@@ -52,6 +49,12 @@ const RestoreInPlace = "gs_probackup restores only to empty volume groups"
 
 // PoolCopy is why release 6.0.2 cannot be a second site on shared storage.
 const PoolCopy = "its copy lacks pg_tblspc and other directories, and its replay stops at the end of a WAL segment"
+
+// PoolWAL is why the WAL on shared storage cannot be followed as one stream before 6.0.2.
+const PoolWAL = "each instance writes its WAL to its own directory"
+
+// PoolLayout is why some upgrades on shared storage cannot restart one server at a time.
+const PoolLayout = "the WAL directories and pg_control must be converted while all servers are stopped"
 
 // Features returns the features that a kind of cluster lacks. Any other mode stands for streaming replication.
 func Features(mode Mode) []Feature {
@@ -109,11 +112,13 @@ func All() []Feature {
 			Reason: "gs_initdb needs the volumes for itself before any member starts; use gausskit init --init-option",
 		},
 		{With: SharedStorage, Name: "a second site, in 6.0.2 and 6.0.3", Reason: PoolCopy, Source: "`basebackup.cpp`, `IsSkipDir`; `xlog.cpp`, `XLogFileReadAnyTLI`"},
+		{With: SharedStorage, Name: "`backupRepository` and a second site, before 6.0.2", Reason: PoolWAL, Source: "`ss_reform_common.cpp`, `SSGetRecoveryXlogPath`"},
+		{
+			With: SharedStorage, Name: "`gausskit upgrade` from before 6.0.2 to that release, a later one or another series",
+			Reason: PoolLayout, Source: "OM's `UpgradeImpl.py`, `process_dssfiles_onexlog`",
+		},
 		{With: SharedStorage, Name: "`durability`", Reason: "the cluster has a single copy of the data"},
 		{With: SharedStorage, Name: "`askPrimary`", Reason: "standbys do not detect failures"},
 		{With: SharedStorage, Name: "`failSafe`", Reason: "writes do not depend on a lease"},
-
-		{With: SharedStorage, Keys: []string{"server.upgradePrograms"}},
-		{With: SharedStorage, Name: "`shadow`"},
 	}
 }

@@ -130,7 +130,7 @@ func reformBugs() []Mutation {
 		theme   = int(hatest.ThemeStorage)
 		own     = "ha/mode_storage.go"
 		others  = "ha/mode_storage_lists.go"
-		reforms = "ha/mode_storage_lists.go"
+		reforms = "ha/mode_storage_reform.go"
 	)
 	return []Mutation{
 		{
@@ -168,7 +168,7 @@ func reformBugs() []Mutation {
 		},
 		{
 			Name: "list is created with a member on it", Theme: theme, Breaks: []string{"M3"},
-			Edits: []Edit{{reforms,
+			Edits: []Edit{{others,
 				"if d.c.DSSRev == 0 || d.c.DMSRev == 0 {",
 				"if d.c.DSSRev < 0 {"}},
 		},

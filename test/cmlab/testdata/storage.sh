@@ -36,7 +36,7 @@ cm) # follows install.sh
 		bulk_write_ring_size = 16MB
 		max_process_memory = 3GB
 		max_connections = 60
-		ss_interconnect_channel_count = 1
+		ss_interconnect_channel_count = 2
 		ss_work_thread_count = 16
 		ss_recv_msg_pool_size = 32MB
 		wal_file_init_num = 1
@@ -56,10 +56,11 @@ cm) # follows install.sh
 		chmod +x "$script.own"
 		mv -f "$script.own" "$script"
 	done
+	# Plain files have no SCSI reservations. CM takes the status 11 to mean that.
+	sed -i '/^Main *$/i Reg() { :; }; Unreg() { :; }; ScandCheck() { :; }; Isreg() { exit 11; }' "$GAUSSHOME/bin/dss_contrl.sh"
 	PYTHONPATH=$GPHOME/script python3 - <<'END'
-import os, subprocess, types
+import os, subprocess
 from gspylib.component.CM.CM import CmResAttr, CmResCtrlCmd, DssInstAttr
-from impl.dorado_disaster_recovery.ddr_base import DoradoDisasterRecoveryBase
 
 def run(command):
     subprocess.run(str(command), shell=True, check=True)
@@ -69,10 +70,6 @@ run(CmResCtrlCmd("add", "dms_res", CmResAttr(scripts % "dms")))
 run(CmResCtrlCmd("add", "dss", CmResAttr(scripts % "dss", "APP")))
 for instance in 0, 1:
     run(CmResCtrlCmd("edit", "dss", DssInstAttr(instance + 1, instance, os.path.expandvars("$DSS_HOME;$PGDATA"))))
-
-# Plain files have no SCSI reservations. gs_ddr has a step that turns them off in the resource script.
-DoradoDisasterRecoveryBase.update_dss_control_file(types.SimpleNamespace(
-    logger=types.SimpleNamespace(debug=print, log=print), ssh_tool=types.SimpleNamespace(executeCommand=run)))
 END
 	;;
 esac
