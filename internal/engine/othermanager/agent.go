@@ -71,13 +71,16 @@ func (w *AgentWatch) Identify(ctx context.Context, path string) Agent {
 
 // agentAfter interprets the failure to reach the socket.
 func agentAfter(err error) Agent {
+	full := errors.Is(err, syscall.EAGAIN) // the agent accepts no connections, so it is frozen or has exited
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
 		return NoAgent
-	case !errors.Is(err, syscall.EAGAIN):
+	case !full && !errors.Is(err, fs.ErrPermission):
 		return OtherAgent
-	case postmaster.MayRun(agentProgram): // the backlog is full, so the agent is frozen or has exited
+	case postmaster.MayRun(agentProgram):
 		return AgentOfCM
+	case full:
+		return Orphaned
 	}
-	return Orphaned
+	return NoAgent // a manager that ran as root has left the socket; a running one would hold its lock file
 }
