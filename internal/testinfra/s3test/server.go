@@ -84,7 +84,7 @@ func Start(t testing.TB, dir, ip string) *Server {
 		os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	args := strings.Fields(`server -dir=. -ip=127.0.0.1 -master.telemetry=false -master.electionTimeout=100ms -master.volumeSizeLimitMB=256 -volume.max=30 -volume.minFreeSpace=0
+	args := strings.Fields(`server -dir=. -ip=127.0.0.1 -master.telemetry=false -master.electionTimeout=100ms -master.volumeSizeLimitMB=256 -volume.max=60 -volume.minFreeSpace=0
 		-filer.localSocket=filer.sock -s3 -s3.config=s3.json -s3.cert.file=cert.pem -s3.key.file=key.pem -s3.port.iceberg=0 -s3.localSocket=s3.sock -s3.ip.bind=` + ip)
 	for i, part := range []string{"s3", "filer", "master", "volume"} {
 		args = append(args, fmt.Sprintf("-%s.port=%d", part, ports[i]), fmt.Sprintf("-%s.port.grpc=%d", part, ports[4+i]))
