@@ -47,8 +47,14 @@ func (e *Engine) SavedRecords(ctx context.Context) (string, error) {
 // exit is detected immediately if the kernel has pidfds (Linux 5.3), and otherwise within 50 ms. A
 // server started by another program is detected within 250 ms. The channel is also signaled when
 // the WAL receiver thread exits (ha.Observation.Watched): immediately if the kernel has pidfds for
-// threads (Linux 6.9), and otherwise within 200 ms.
+// threads (Linux 6.9), and otherwise within 200 ms. With DCF, it is instead signaled within 50 ms of a
+// change of the server's role or state.
 func (e *Engine) Notify(ctx context.Context) <-chan struct{} {
-	e.stream.Listen(ctx)
-	return postmaster.Watcher{PID: e.procs.PID, Ended: e.procs.Reap, Also: e.stream.Ends(), Workers: &e.workers}.Notify(ctx, e.background)
+	w := postmaster.Watcher{PID: e.procs.PID, Ended: e.procs.Reap, Also: e.stream.Ends(), Workers: &e.workers}
+	if e.cfg.DCF {
+		w.Also = e.watchStateFile(ctx)
+	} else {
+		e.stream.Listen(ctx)
+	}
+	return w.Notify(ctx, e.background)
 }
