@@ -90,8 +90,10 @@ func listenAgent(cfg cmagent.Config, owner atomicfile.Owner) (*cmagent.Agent, er
 		return agent, err
 	}
 	// The next manager may not be root, and only the socket's owner can connect.
-	if err := errors.Join(os.Lchown(cfg.Path+".lock", owner.UID, owner.GID), os.Lchown(cfg.Path, owner.UID, owner.GID)); err != nil {
-		return nil, errors.Join(err, agent.Close())
+	for _, path := range []string{cfg.Path + ".lock", cfg.Path} {
+		if err := os.Lchown(path, owner.UID, owner.GID); err != nil {
+			return nil, errors.Join(err, agent.Close())
+		}
 	}
 	return agent, nil
 }
