@@ -90,7 +90,7 @@ func (p *Plan) planStorageTakeOver(c *Cluster, lead *Member) {
 		}
 	}
 	if len(p.Order.Without) > 0 {
-		p.risk("make sure that CM cannot start on %v: it would give the storage a second primary", p.Order.Without)
+		p.risk("make sure that CM cannot start on the hosts of %v: it would give the storage a second primary", p.Order.Without)
 	}
 	p.addManagerRisks(c)
 }

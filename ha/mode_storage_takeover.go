@@ -40,7 +40,7 @@ func sharersOf(c *Cluster, own sharer) (list []sharer, obstacle string) {
 			}
 			list = append(list, sharer{m.Name, *r.Storage})
 		case m.Status.Running:
-			return nil, fmt.Sprintf("the server of %s has not joined the primary; let the other HA tool finish its reform", m.Name)
+			return nil, fmt.Sprintf("the server of %s has not joined the primary yet; wait until the other HA tool reports it as normal", m.Name)
 		}
 	}
 	switch own.Together {
