@@ -10,6 +10,7 @@ import (
 
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
+	"github.com/gausskit/gausskit/sdr/gssdr"
 	"github.com/gausskit/gausskit/sdr/omsite/internal/sitesim"
 )
 
@@ -71,6 +72,15 @@ func TestCascadeStandbyUnderCMIsRefused(t *testing.T) {
 		w.Hosts["s3"].Cascade, w.Hosts["s3"].Role = false, roleStandby
 		w.run(start)
 		w.wantNoChange(switchover, "n3 is installed as a cascade standby")
+	})
+}
+
+// TestIncompleteCopyIsRefused verifies that a cluster on shared storage keeps its data if its release cannot copy another.
+func TestIncompleteCopyIsRefused(t *testing.T) {
+	t.Parallel()
+	newDual(t, gssdr.Stream, true).simulate(t, func(t *testing.T, w *fake) {
+		w.Release = "6.0.2"
+		w.wantNoChange(start, "release 6.0.2 cannot copy another cluster to shared storage")
 	})
 }
 

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/message/unsupported"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
@@ -56,10 +58,37 @@ func (s *Site) readyFor(ctx context.Context, p sdr.Part) error {
 	if err := s.checkCascades(p); err != nil {
 		return err
 	}
-	if err := s.hasTools(ctx); err != nil || p != sdr.PartOffer || s.c.Login == nil {
+	if err := s.hasTools(ctx); err != nil {
 		return err
 	}
-	return unmet(streaming{s}.mayReplicate(ctx))
+	switch {
+	case p == sdr.PartJoin && s.c.Storage != "":
+		return sharedStorage{s}.checkRelease(ctx)
+	case p == sdr.PartOffer && s.c.Login != nil:
+		return unmet(streaming{s}.mayReplicate(ctx))
+	}
+	return nil
+}
+
+// checkRelease rejects a release that would replace this cluster's data with an incomplete copy. A cluster
+// that already follows the other site needs no copy.
+func (s sharedStorage) checkRelease(ctx context.Context) error {
+	n, err := s.first(ctx)
+	if err != nil {
+		return err
+	}
+	banner, err := s.must(ctx, n, nil, "gaussdb", "-V")
+	if err != nil {
+		return err
+	}
+	r, err := release.Parse(banner)
+	if err != nil || r.Can(release.CrossClusterStorage) {
+		return nil // no fault is known of an unlisted release
+	}
+	if why, err := s.mainStreams(ctx); err == nil && why == "" {
+		return nil
+	}
+	return fmt.Errorf("%s: release %s cannot copy another cluster to shared storage, because %s; use 7.0 at both sites", n.Name, r, unsupported.PoolCopy)
 }
 
 // checkCascades rejects a cluster that CM could not run as a standby site. There, CM mistakes a server

@@ -142,6 +142,8 @@ func (h *Host) doDual(w *World, c plan.Command) (plan.Result, bool) {
 			w.awaitMachines(h.Site, time.Minute)
 		}
 		return w.CM[h.Site].controlDual(w, h.Site, w.At(h.Site), c.Args[1:]), true
+	case name == "gaussdb" && c.Args[1] == "-V":
+		return printed("gaussdb (openGauss %s build 6285c0ef)\n", w.Release), true
 	case name == "dsscmd":
 		return h.dsscmd(w, c.Args[1:]), true
 	case name == "env" && !h.DSS.Serves: // runs pg_controldata

@@ -41,6 +41,7 @@ type World struct {
 	Now      int           // in seconds, for the age of files
 	Waited   time.Duration // time that tools would have waited for unreachable machines
 	Password string        // of the replication user
+	Release  string        // that the servers on shared storage report
 
 	// Reachable reports whether a machine responds to the other machines of its site.
 	Reachable func(*Host) bool
@@ -53,7 +54,7 @@ type World struct {
 // New returns two independent clusters, each with a running primary and a standby: n1 and n2 in
 // the north, and s1 and s2 in the south. The caller must set Reachable and Errorf.
 func New() *World {
-	w := &World{Hosts: map[string]*Host{}, Password: Password}
+	w := &World{Hosts: map[string]*Host{}, Password: Password, Release: "7.0.0-RC2"}
 	for i, site := range []string{North, South} {
 		address := func(node int) string { return fmt.Sprintf("10.0.0.%d", 2*i+node+1) }
 		for node, role := range []string{rolePrimary, roleStandby} {
