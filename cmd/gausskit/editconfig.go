@@ -104,7 +104,7 @@ func (p *configCommands) editConfigCommand() *cobra.Command {
 					return err
 				}
 				if p.undo != 0 {
-					return p.execute(ctx, admin, p.planner(admin, ha.Order{Kind: ha.OrderConfig, Undo: p.undo, Reason: p.order.reason}), p.order)
+					return p.execute(ctx, store, p.planner(admin, ha.Order{Kind: ha.OrderConfig, Undo: p.undo, Reason: p.order.reason}), p.order)
 				}
 				e := settingsEdit{p: p, store: store, admin: admin, reason: p.order.reason}
 				switch {
@@ -115,7 +115,7 @@ func (p *configCommands) editConfigCommand() *cobra.Command {
 						return err
 					}
 				}
-				return p.execute(ctx, admin, e.plan, p.order)
+				return p.execute(ctx, store, e.plan, p.order)
 			})
 		},
 	}

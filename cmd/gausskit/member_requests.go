@@ -116,10 +116,10 @@ func (p *memberRequests) restartCommand() *cobra.Command {
 					return err
 				}
 				if pending {
-					return p.restartPending(ctx, admin, params.NewEditor(store, p.options.cluster, p.actor()), primary, f)
+					return p.restartPending(ctx, store, admin, primary, f)
 				}
 				for _, m := range members {
-					if err := p.execute(ctx, admin, p.planner(admin, ha.Order{
+					if err := p.execute(ctx, store, p.planner(admin, ha.Order{
 						Kind:     ha.OrderRestart,
 						Member:   m,
 						Force:    true,
@@ -143,7 +143,8 @@ func (p *memberRequests) restartCommand() *cobra.Command {
 
 // restartPending restarts the servers that have a pending restart. It rereads the status after each
 // restart, because the status determines which server is next.
-func (p *memberRequests) restartPending(ctx context.Context, admin *ha.Admin, editor *params.Editor, primary bool, f orderFlags) error {
+func (p *memberRequests) restartPending(ctx context.Context, store dcs.Store, admin *ha.Admin, primary bool, f orderFlags) error {
+	editor := params.NewEditor(store, p.options.cluster, p.actor())
 	record, err := editor.Record(ctx)
 	if err != nil {
 		return err
@@ -173,7 +174,7 @@ func (p *memberRequests) restartPending(ctx context.Context, admin *ha.Admin, ed
 			fmt.Fprintf(p.errOut, "Servers to restart, in this order: %s\n", names(next))
 		}
 		order := p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: next[0], Primary: primary, Postpone: f.postpone, Reason: f.reason})
-		if err := p.execute(ctx, admin, order, f); err != nil || f.dryRun {
+		if err := p.execute(ctx, store, order, f); err != nil || f.dryRun {
 			return err // the remaining restarts cannot be planned until this one is done
 		}
 		if err := editor.Settle(ctx, record); err != nil { // other members may have waited for this restart to apply a change

@@ -59,7 +59,7 @@ func (p *program) plannedCommand(cmd *cobra.Command, limit time.Duration, order 
 			if err != nil {
 				return err
 			}
-			return p.execute(ctx, admin, plan(admin, o), f)
+			return p.execute(ctx, store, plan(admin, o), f)
 		})
 	}
 	return cmd
@@ -81,7 +81,11 @@ func (p *program) planner(admin *ha.Admin, o ha.Order) planner {
 }
 
 // execute shows an operation's plan, asks for confirmation, and waits for the result.
-func (p *program) execute(ctx context.Context, admin *ha.Admin, planned planner, f orderFlags) error {
+func (p *program) execute(ctx context.Context, store dcs.Store, planned planner, f orderFlags) error {
+	admin, err := p.admin(store)
+	if err != nil {
+		return err
+	}
 	var seen ha.Plan
 	for try := 0; ; try++ {
 		plan, err := planned(ctx)
@@ -100,7 +104,7 @@ func (p *program) execute(ctx context.Context, admin *ha.Admin, planned planner,
 			}
 			seen = plan
 		}
-		answer, err := p.apply(ctx, admin, plan, f.limit)
+		answer, err := p.apply(ctx, store, admin, plan, f.limit)
 		if errors.Is(err, ha.ErrPlanStale) && try < replans {
 			continue
 		}
@@ -175,7 +179,7 @@ func writePlan(p *program, w io.Writer, plan *ha.Plan) {
 }
 
 // apply runs a plan and shows its progress. It can be interrupted.
-func (p *program) apply(ctx context.Context, admin *ha.Admin, plan ha.Plan, limit time.Duration) (ha.Answer, error) {
+func (p *program) apply(ctx context.Context, store dcs.Store, admin *ha.Admin, plan ha.Plan, limit time.Duration) (ha.Answer, error) {
 	ctx, stop := interruptible(ctx)
 	defer stop()
 	if limit > 0 {
@@ -187,29 +191,55 @@ func (p *program) apply(ctx context.Context, admin *ha.Admin, plan ha.Plan, limi
 	if plan.Order.Kind == ha.OrderConfig {
 		run = func(ctx context.Context, plan ha.Plan) (ha.Answer, error) { return applySettings(ctx, admin, plan) }
 	}
-	if !p.screen.out {
-		return run(ctx, plan)
-	}
 	watch, end := context.WithCancel(ctx)
-	told := make(chan struct{})
+	var statuses <-chan ha.ClusterStatus
+	if p.screen.out {
+		statuses = admin.Watch(watch)
+	}
+	updates := store.Watch(watch, ha.KeysOf(plan.Cluster).State())
+	printed := make(chan struct{})
 	go func() {
-		defer close(told)
-		p.printProgress(admin.Watch(watch))
+		defer close(printed)
+		p.printProgress(watch, statuses, updates)
 	}()
 	answer, err := run(ctx, plan)
 	end()
-	<-told
+	<-printed
 	return answer, err
 }
 
-// printProgress prints each change in a member's status until the channel is closed.
-func (p *program) printProgress(statuses <-chan ha.ClusterStatus) {
-	begin, last := time.Now(), (*ha.ClusterStatus)(nil)
-	for s := range statuses {
-		for _, text := range changes(last, &s) {
-			fmt.Fprintln(p.errOut, p.paint(faint, fmt.Sprintf("%6.1f s  %s", time.Since(begin).Seconds(), text)))
+// printProgress prints each change in a member's status, and each outage of the store, until both channels
+// are nil or closed. The updates end with ctx.
+func (p *program) printProgress(ctx context.Context, statuses <-chan ha.ClusterStatus, updates <-chan dcs.Update) {
+	begin := time.Now()
+	show := func(text string) {
+		fmt.Fprintln(p.errOut, p.paint(faint, fmt.Sprintf("%6.1f s  %s", time.Since(begin).Seconds(), text)))
+	}
+	var last *ha.ClusterStatus
+	unavailable := false
+	for statuses != nil || updates != nil {
+		select {
+		case s, ok := <-statuses:
+			if !ok {
+				statuses = nil
+				continue
+			}
+			for _, text := range changes(last, &s) {
+				show(text)
+			}
+			last = &s
+		case u, ok := <-updates:
+			switch {
+			case !ok:
+				updates = nil
+			case ctx.Err() != nil:
+			case u.Err != nil && !unavailable:
+				show("the store is unavailable, so the result is unknown; Ctrl-C stops only the waiting: " + u.Err.Error())
+			case u.Err == nil && unavailable:
+				show("the store is available again")
+			}
+			unavailable = u.Err != nil
 		}
-		last = &s
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/message/remedy"
 )
 
@@ -57,6 +58,21 @@ func TestOperationsRequireConfirmation(t *testing.T) {
 		t.Errorf("switchover -o json = %v (decoding error %v), want AnswerDone with primary %s", got, err, first)
 	}
 	l.run("history").wants(t, exitDone, "switchover (anna: back again)")
+}
+
+// TestWaitingReportsAnOutageOfTheStore verifies that an operation reports the beginning and the end of an outage once, also to a script.
+func TestWaitingReportsAnOutageOfTheStore(t *testing.T) {
+	var errOut strings.Builder
+	updates := make(chan dcs.Update, 5)
+	for _, err := range []error{nil, dcs.ErrUnavailable, dcs.ErrUnavailable, nil, nil} {
+		updates <- dcs.Update{Err: err}
+	}
+	close(updates)
+	(&program{errOut: &errOut}).printProgress(t.Context(), nil, updates)
+	lines := strings.Split(strings.TrimSpace(errOut.String()), "\n")
+	if len(lines) != 2 || !strings.HasSuffix(lines[0], dcs.ErrUnavailable.Error()) || !strings.HasSuffix(lines[1], "available again") {
+		t.Errorf("the progress is %q, want the outage with its cause, and its end", lines)
+	}
 }
 
 // TestRefusalsHaveTheirCode verifies that a refused operation prints the reason from package ha and
