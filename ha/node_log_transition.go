@@ -48,7 +48,7 @@ func (t *transitionText) describe() (zapcore.Level, string) {
 		return warn, "the data directory does not hold this cluster's database; the manager will not touch it"
 	case StateStarting:
 		if t.d.From == StateShadow {
-			return info, "leaving shadow mode: gausskit now manages this server"
+			return info, "a take-over has begun: unless it is refused, gausskit manages this server from now on"
 		}
 		return info, "the data directory holds this cluster's database again"
 	case StateShadow:
