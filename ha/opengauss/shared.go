@@ -169,12 +169,13 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	if err != nil {
 		return o, e.db.failed("observe", err)
 	}
-	_, _ = e.db.procs.Child.Reap(gsproc.Program)
+	e.db.noteExit()
 	storage, err := e.dssPID()
 	if err != nil {
 		return o, e.db.failed("observe", err)
 	}
 	o.Running = srv.Runs() && storage != 0
+	e.db.crashes.Report(&o) // starts are not delayed, because a server also exits when another member's failure ends its reform
 	note("cannot identify the database on the storage", e.observeStorage(&o))
 	if !e.cfg.Unfenced {
 		r, err := e.dsscmd().Registration(ctx, e.cfg.Instance)

@@ -169,13 +169,17 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 	}
 	e.db.procs.Child.Started(pid)
 	e.db.log.Info("started gaussdb", zap.Int("pid", pid))
-	return poll(ctx, "gaussdb to start", func() (bool, error) {
+	err = poll(ctx, "gaussdb to start", func() (bool, error) {
 		if ended, err := e.db.procs.Child.Reap(gsproc.Program); ended {
 			return false, fmt.Errorf("gaussdb exited, see %s: %w%s", log.Name(), errors.Join(err, errGone), e.db.startFailure())
 		}
 		srv, err := gsproc.Find(e.db.cfg.DataDir)
 		return srv.PID != 0, err
 	})
+	if err == nil {
+		e.db.crashes.Started(e.db.logFrom.Load().offset)
+	}
+	return err
 }
 
 // tlsOptions returns the server's arguments for CertFile. DMS must not use that file: in 6.0 it would claim to encrypt and

@@ -96,6 +96,7 @@ func allPoolEvents() []poolEvent {
 			p.boot(standby)
 			p.wantPrimary(primary)
 		}},
+		{"crash-loop", func(p *pool, _ *fixture.Writer, primary, standby *host) { p.crashLoop(primary, standby) }},
 		{"restart-standby", func(p *pool, _ *fixture.Writer, primary, standby *host) {
 			p.Expect(primary, 0, "", "restart", standby.Name, "-y")
 			p.wantPrimary(primary)
@@ -160,6 +161,17 @@ func (p *pool) addFence(primary, standby *host) {
 	}
 	p.sharedPrimary(primary, 0)
 	p.boot(primary)
+}
+
+// crashLoop gives the standby a setting that ends its server just after each start. The status must quote the cause.
+func (p *pool) crashLoop(primary, standby *host) {
+	file := standby.Data + "/postgresql.conf"
+	const mistake = "shared_preload_libraries = 'no_such_library'\n"
+	p.Must(os.WriteFile(file, []byte(p.ReadFile(file)+mistake), 0o600))
+	p.SignalServer(syscall.SIGKILL, standby)
+	p.AwaitStatus(p.admin, "the cause of the crashes", alarmSays("no_such_library"))
+	p.Must(os.WriteFile(file, []byte(p.Replace(p.ReadFile(file), mistake, "")), 0o600))
+	p.wantPrimary(primary)
 }
 
 // createApplication creates the role app and its database.
