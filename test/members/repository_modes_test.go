@@ -168,6 +168,7 @@ func TestRealDCFRepository(t *testing.T) {
 	}
 	s.editFiles("  roles:", "  restore: {time: '"+want.target()+"'}\n  roles:")
 	s.FormatVolumes(s.Hosts...)
+	s.Timeout = 10 * time.Minute // one wait covers the download, the restore and the founding of the group
 	s.Boot(s.Hosts...)
 	s.openAdmin(s.Hosts[0])
 	leader := s.wholeGroup()
