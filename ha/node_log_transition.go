@@ -60,10 +60,16 @@ func (t *transitionText) describe() (zapcore.Level, string) {
 	case StateLeading:
 		return info, fmt.Sprintf("the database elected %s as its leader", me)
 	case StateMinority:
+		if t.c.Minority.Founding {
+			return info, fmt.Sprintf("%s runs alone until a majority of the new group has a copy", me)
+		}
 		return warn, fmt.Sprintf("%s continues without a majority, as an operator requested", me)
 	case StateHeld:
 		if t.c.Pause.Stopped {
 			return info, stoppedWithCluster
+		}
+		if t.c.MinorityRev != 0 && t.c.Minority.Founding {
+			return info, "keeping the server stopped until its data has been copied from the member that founds the group"
 		}
 		if t.c.MinorityRev != 0 {
 			return warn, "keeping the server stopped while another member runs without a majority"
