@@ -169,7 +169,11 @@ func (p *pool) crashLoop(primary, standby *host) {
 	const mistake = "shared_preload_libraries = 'no_such_library'\n"
 	p.Must(os.WriteFile(file, []byte(p.ReadFile(file)+mistake), 0o600))
 	p.SignalServer(syscall.SIGKILL, standby)
-	p.AwaitStatus(p.admin, "the cause of the crashes", alarmSays("no_such_library"))
+	p.AwaitStatus(p.admin, "the cause of the crashes", func(s ha.ClusterStatus) bool {
+		return slices.ContainsFunc(s.ActiveAlarms(), func(a ha.Alarm) bool {
+			return a.Code == ha.AlarmCrashLoop && strings.Contains(a.Text, "no_such_library")
+		})
+	})
 	p.Must(os.WriteFile(file, []byte(p.Replace(p.ReadFile(file), mistake, "")), 0o600))
 	p.wantPrimary(primary)
 }
