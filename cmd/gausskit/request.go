@@ -234,7 +234,7 @@ func (p *program) printProgress(ctx context.Context, statuses <-chan ha.ClusterS
 				updates = nil
 			case ctx.Err() != nil:
 			case u.Err != nil && !unavailable:
-				show("the store is unavailable, so the result is unknown; Ctrl-C stops only the waiting: " + u.Err.Error())
+				show("still waiting for the result, but the store is unavailable: " + u.Err.Error())
 			case u.Err == nil && unavailable:
 				show("the store is available again")
 			}
