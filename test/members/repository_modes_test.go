@@ -275,8 +275,10 @@ func TestRealPoolRepository(t *testing.T) {
 	p.Expect(second, 3, "empty volume groups", "restore", "--to", want.target(), "--yes")
 	p.PowerOff(p.Hosts...)
 	p.Must(os.RemoveAll(p.base + "/volumes"))
+	first.Plug(t) // for the bucket
 	if out, code := p.Gausskit(first, "backup", "verify"); code != 0 || !strings.Contains(out, "found no damage") {
-		t.Errorf("the verification exits with %d, want 0:\n%s\n%s", code, out, p.ReadFile(first.Data+".run/backup-verify.log"))
+		t.Errorf("the verification exits with %d, want 0:\n%s", code, out)
+		t.Log(p.ReadFile(first.Data + ".run/backup-verify.log"))
 	}
 
 	p.store.Stop()
