@@ -98,7 +98,7 @@ func (d grantArbiter) successorReign(cause string, behind Bytes, resumed bool) R
 func (d grantArbiter) attribute(next *Reign) {
 	s, r := d.in.Self, &d.c.Reign
 	switch {
-	case d.c.RequestRev != 0:
+	case d.c.RequestRev != 0 && !d.keepsRequest():
 		next.Actor, next.Why = d.c.Request.By, d.c.Request.Why
 	case d.election != nil && d.candidacy.changesPrimary() && d.c.Approved():
 		next.Actor = d.c.Approval.By
@@ -117,6 +117,15 @@ func (d grantArbiter) attribute(next *Reign) {
 	}
 }
 
+// keepsRequest reports whether the pending request moves into the term that this node begins. It does if
+// the request asks this primary to step down, and only the manager or its lease has changed meanwhile.
+func (d grantArbiter) keepsRequest() bool {
+	r := &d.c.Reign
+	planned := d.c.requested(RequestSwitchover) || d.c.requested(RequestFollow)
+	stillPrimary := r.Holder == d.in.Self.Name && r.Promoted && !r.Released && d.in.View.Obs.Writable
+	return planned && stillPrimary && d.election == nil && d.c.Request.Term == r.Term
+}
+
 // acquireTxn returns the transaction that begins a term. It fails if any input of the decision has
 // changed: the grant, the reign, the pause, the request, the synchronous rules, this node's session
 // or, after an election, another member's status. The last holder's status matters because the
@@ -126,6 +135,11 @@ func (d grantArbiter) acquireTxn(next *Reign) dcs.Txn {
 	txn := d.lock.takeTxn(*next, dcs.Cond{Key: k.pause(), Modified: d.c.PauseRev}, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev})
 	if d.c.RequestRev != 0 { // a requested change needs no approval while the request exists
 		txn.If = append(txn.If, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev})
+	}
+	if d.keepsRequest() {
+		q := d.c.Request
+		q.Term = next.Term
+		txn.Then = append(txn.Then, dcs.Op{Key: k.request(), Value: encode(q)})
 	}
 	if id := d.c.renumbered(next.Term, d.in.View.Obs.Timeline); id != d.c.Identity {
 		txn.If = append(txn.If, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev})

@@ -52,7 +52,7 @@ type Request struct {
 	// position is unknown, and the never-promote tag. It never skips the checks that prevent two
 	// primaries.
 	Force bool   `json:"force,omitempty"`
-	Term  Term   `json:"term"` // term in which the request was submitted
+	Term  Term   `json:"term"` // term of the primary that the request was submitted to
 	By    string `json:"by"`
 	// Cause is stored in the [Reign] record of the resulting term. If it is empty, the request's kind
 	// is used.

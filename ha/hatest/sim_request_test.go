@@ -32,3 +32,18 @@ func TestFailoverFailsIfItsTargetIsLostAfterTheStop(t *testing.T) {
 		l.failf("answers %+v and primary %q, want a failure and a primary", a, l.Primary())
 	}
 }
+
+// A restarted manager begins a new term. A switchover that arrived just before must not end with the old one.
+func TestSwitchoverOutlivesTheTermOfItsPrimary(t *testing.T) {
+	l := &snapshotLab{T: t, Cluster: NewCluster(Options{Seed: 1, Members: 3, Trace: true, WriteEvery: 200 * time.Millisecond})}
+	l.do("settle 1m", "run 3s")
+	target := ha.MemberID("m1")
+	if l.Primary() == target {
+		target = "m2"
+	}
+	l.do("kill-node primary", "run 100ms", "switchover "+string(target), "restart all")
+	l.pass(time.Minute)
+	if a := l.Records().Answers; len(a) != 1 || a[0].Code != ha.AnswerDone || l.Primary() != target {
+		l.failf("answers %+v and primary %q, want a switchover to %s", a, l.Primary(), target)
+	}
+}
