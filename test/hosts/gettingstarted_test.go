@@ -81,7 +81,7 @@ func (n *newcomer) enter(h *host, commands string) string {
 	cmd.Dir, cmd.Env = "/", append(os.Environ(), "GAUSSKIT_CONFIG="+h.File)
 	out, err := cmd.CombinedOutput()
 	if n.Note("%s$ %s\n%s", h.Name, strings.TrimSpace(commands), out); err != nil {
-		n.Fatalf("%v: %q", err, out[max(len(out)-400, 0):]) // on one line, because a summary omits the others
+		n.Fatalf("the command failed: %v: %q", err, out[max(len(out)-400, 0):]) // on one line, because a summary omits the others
 	}
 	if start {
 		n.Boot(h)
