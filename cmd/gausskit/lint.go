@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/ha/topology/service"
 	"github.com/gausskit/gausskit/internal/format/configfile"
+	"github.com/gausskit/gausskit/internal/format/gsrelease"
 	"github.com/gausskit/gausskit/internal/format/lint"
 )
 
@@ -48,7 +49,7 @@ func (p *program) lintCommand() *cobra.Command {
 			r := release.Latest()
 			if version != "" {
 				var err error
-				if r, err = lint.ReleaseOf(version); err != nil {
+				if r, err = gsrelease.Closest(version); err != nil {
 					return usage(err)
 				}
 			}

@@ -80,7 +80,9 @@ func TestIncompleteCopyIsRefused(t *testing.T) {
 	t.Parallel()
 	newDual(t, gssdr.Stream, true).simulate(t, func(t *testing.T, w *fake) {
 		w.Release = "6.0.2"
-		w.wantNoChange(start, "release 6.0.2 cannot copy another cluster to shared storage")
+		w.wantNoChange(start, "cannot copy another cluster to shared storage")
+		w.Release = "6.0.4"
+		w.wantNoChange(start, "cannot copy another cluster to shared storage")
 	})
 }
 

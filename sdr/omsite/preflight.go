@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/format/gsrelease"
 	"github.com/gausskit/gausskit/internal/message/unsupported"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
@@ -81,14 +82,14 @@ func (s sharedStorage) checkRelease(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r, err := release.Parse(banner)
+	r, err := gsrelease.Closest(banner)
 	if err != nil || r.Can(release.CrossClusterStorage) {
-		return nil // no fault is known of an unlisted release
+		return nil // no fault is known of an unlisted series
 	}
 	if why, err := s.mainStreams(ctx); err == nil && why == "" {
 		return nil
 	}
-	return fmt.Errorf("%s: release %s cannot copy another cluster to shared storage, because %s; use 7.0 at both sites", n.Name, r, unsupported.PoolCopy)
+	return fmt.Errorf("%s: this release cannot copy another cluster to shared storage, because %s; use 7.0 at both sites", n.Name, unsupported.PoolCopy)
 }
 
 // checkCascades rejects a cluster that CM could not run as a standby site. There, CM mistakes a server

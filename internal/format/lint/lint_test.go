@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/format/gsrelease"
 	"github.com/gausskit/gausskit/internal/format/lint"
 )
 
@@ -88,7 +89,7 @@ func (f files) check(t *testing.T) []lint.Finding {
 
 func (f files) checkFor(t *testing.T, version string) []lint.Finding {
 	t.Helper()
-	r, err := lint.ReleaseOf(version)
+	r, err := gsrelease.Closest(version)
 	if err != nil {
 		t.Fatal(err)
 	}

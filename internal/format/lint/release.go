@@ -6,26 +6,10 @@ package lint
 import (
 	"cmp"
 	"fmt"
-	"regexp"
-	"strconv"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
-
-var patchRelease = regexp.MustCompile(`^(\d+\.\d+)\.(\d{1,3})$`) // read-only
-
-// ReleaseOf parses a version. An unlisted patch release counts as the closest earlier one of its series.
-func ReleaseOf(version string) (release.Release, error) {
-	if m := patchRelease.FindStringSubmatch(version); m != nil {
-		for patch, _ := strconv.Atoi(m[2]); patch >= 0; patch-- {
-			if r, err := release.Parse(fmt.Sprintf("%s.%d", m[1], patch)); err == nil {
-				return r, nil
-			}
-		}
-	}
-	return release.Parse(version)
-}
 
 // checkRedo reports extreme RTO on a release that does not start with both that and hot_standby.
 func (l *Linter) checkRedo(s *server) {

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/format/gsrelease"
 	"github.com/gausskit/gausskit/internal/format/lint"
 )
 
@@ -37,7 +38,7 @@ func verdicts(t *testing.T, version string) map[string]bool {
 
 func predictsAStart(t *testing.T, version, text string) bool {
 	t.Helper()
-	r, err := lint.ReleaseOf(version)
+	r, err := gsrelease.Closest(version)
 	if err != nil {
 		t.Fatal(err)
 	}
