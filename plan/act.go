@@ -169,16 +169,16 @@ func (p Prints) evaluate(r Result) string {
 	return ""
 }
 
-// wait polls a check until it passes or times out.
+// wait polls a check until it passes or times out. Most checks pass soon after their step, so the first pauses are shorter.
 func (m machine) wait(ctx context.Context, c Check) (ok bool, reason string, err error) {
 	within := time.NewTimer(c.Within)
 	defer within.Stop()
-	for {
+	for delay := max(m.r.poll()/8, 1); ; delay = min(2*delay, m.r.poll()) {
 		ok, reason, err = m.holds(ctx, c)
 		if ok || c.Within == 0 || ctx.Err() != nil {
 			return ok, reason, err
 		}
-		pause := time.NewTimer(m.r.poll())
+		pause := time.NewTimer(delay)
 		select {
 		case <-ctx.Done():
 			pause.Stop()

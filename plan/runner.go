@@ -15,7 +15,7 @@ import (
 // Defaults of a [Runner].
 const (
 	DefaultTimeout = 10 * time.Minute // timeout for one program
-	DefaultPoll    = time.Second      // interval between evaluations of a check
+	DefaultPoll    = time.Second      // longest interval between evaluations of a check
 )
 
 // Runner runs a plan. Its methods must not be called concurrently.
@@ -33,7 +33,7 @@ type Runner struct {
 	// Now returns the wall-clock time for records. If nil, time.Now is used.
 	Now     func() time.Time
 	Timeout time.Duration // timeout for each program; 0 means DefaultTimeout
-	Poll    time.Duration // interval between evaluations of a check; 0 means DefaultPoll
+	Poll    time.Duration // longest interval between evaluations of a check; 0 means DefaultPoll
 	// Parallel is the maximum number of steps that run concurrently. Only steps with
 	// [Step].Together set are eligible. If it is 0 or 1, steps run sequentially. Otherwise Exec
 	// must be safe for concurrent use, as [Local] and [SSH] are; the callbacks above are still
