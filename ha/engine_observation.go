@@ -45,7 +45,8 @@ func (d *DataState) UnmarshalText(text []byte) error {
 //   - For a running server: Answers, and Recovering until LSN covers all its WAL.
 //   - For a running primary: Writable, even while commits wait for standbys, and Receivers.
 //   - For a running standby: Applied and Streaming. If the upstream has sent nothing for
-//     [Upstream].Patience, either Streaming is false or Silent shows that time.
+//     [Upstream].Patience, either Streaming is false or Silent shows that time. Without
+//     Receivers, the promotion of a standby cluster cannot see that its standbys have all WAL, and waits longer.
 //
 // A [SyncSetter] also fills Sync and [Receiver].Sync, an [Initialiser] Unserved, a [GroupMember] Group,
 // and a [StorageMember] Storage. All other fields are optional.

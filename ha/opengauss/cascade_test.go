@@ -142,6 +142,10 @@ func TestSourceIsUnreachable(t *testing.T) {
 		}
 		return err == nil && o.Streaming
 	})
+	await(t, "the main standby to report that its standby has all WAL", func() bool {
+		o, err := lead.Observe(ctx)
+		return err == nil && len(o.Receivers) == 1 && o.Receivers[0].Member == c[1].cfg.Member && o.Receivers[0].Flushed >= o.LSN
+	})
 	pid, err := c[1].pid()
 	if err := errors.Join(err, abroad.Kill()); err != nil {
 		t.Fatal(err)

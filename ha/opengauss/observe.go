@@ -135,6 +135,10 @@ func (mo *monitor) observeServer(ctx context.Context, pid int, o *ha.Observation
 	if err := mo.observeStandby(ctx, s, p, o); err != nil || mo.cfg.DCF {
 		return err
 	}
+	// The promotion of a standby cluster waits until the main standby's own standbys have its WAL.
+	if senders, err := mo.watch.Senders(ctx); err == nil {
+		o.Receivers = receiversOf(senders)
+	}
 	if o.Streaming {
 		mo.watchStream(pid, o)
 		mo.knowSystem(pid)
