@@ -196,7 +196,7 @@ func (p *program) apply(ctx context.Context, store dcs.Store, admin *ha.Admin, p
 	if p.screen.out {
 		statuses = admin.Watch(watch)
 	}
-	updates := store.Watch(watch, ha.KeysOf(plan.Cluster).State())
+	updates := func() <-chan dcs.Update { return store.Watch(watch, ha.KeysOf(plan.Cluster).State()) }
 	printed := make(chan struct{})
 	go func() {
 		defer close(printed)
@@ -209,9 +209,9 @@ func (p *program) apply(ctx context.Context, store dcs.Store, admin *ha.Admin, p
 }
 
 // printProgress prints each change in a member's status, and each outage of the store, until both channels
-// are nil or closed. The updates end with ctx.
-func (p *program) printProgress(ctx context.Context, statuses <-chan ha.ClusterStatus, updates <-chan dcs.Update) {
-	begin := time.Now()
+// are nil or closed. The function watch opens the channel of updates, which ends with ctx.
+func (p *program) printProgress(ctx context.Context, statuses <-chan ha.ClusterStatus, watch func() <-chan dcs.Update) {
+	begin, updates := time.Now(), watch()
 	show := func(text string) {
 		fmt.Fprintln(p.errOut, p.paint(faint, fmt.Sprintf("%6.1f s  %s", time.Since(begin).Seconds(), text)))
 	}
@@ -233,6 +233,10 @@ func (p *program) printProgress(ctx context.Context, statuses <-chan ha.ClusterS
 			case !ok:
 				updates = nil
 			case ctx.Err() != nil:
+			case errors.Is(u.Err, dcs.ErrWentBack): // which ends the watch
+				show("the store has gone back to an earlier state, and may have lost the request")
+				updates = watch()
+				continue
 			case u.Err != nil && !unavailable:
 				show("still waiting for the result, but the store is unavailable: " + u.Err.Error())
 			case u.Err == nil && unavailable:

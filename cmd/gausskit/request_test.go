@@ -63,15 +63,21 @@ func TestOperationsRequireConfirmation(t *testing.T) {
 // TestWaitingReportsAnOutageOfTheStore verifies that an operation reports the beginning and the end of an outage once, also to a script.
 func TestWaitingReportsAnOutageOfTheStore(t *testing.T) {
 	var errOut strings.Builder
-	updates := make(chan dcs.Update, 5)
-	for _, err := range []error{nil, dcs.ErrUnavailable, dcs.ErrUnavailable, nil, nil} {
-		updates <- dcs.Update{Err: err}
+	watches := [][]error{{nil, dcs.ErrUnavailable, dcs.ErrUnavailable, dcs.ErrWentBack}, {nil, nil}}
+	watch := func() <-chan dcs.Update {
+		updates := make(chan dcs.Update, len(watches[0]))
+		for _, err := range watches[0] {
+			updates <- dcs.Update{Err: err}
+		}
+		close(updates)
+		watches = watches[1:]
+		return updates
 	}
-	close(updates)
-	(&program{errOut: &errOut}).printProgress(t.Context(), nil, updates)
+	(&program{errOut: &errOut}).printProgress(t.Context(), nil, watch)
 	lines := strings.Split(strings.TrimSpace(errOut.String()), "\n")
-	if len(lines) != 2 || !strings.HasSuffix(lines[0], dcs.ErrUnavailable.Error()) || !strings.HasSuffix(lines[1], "available again") {
-		t.Errorf("the progress is %q, want the outage with its cause, and its end", lines)
+	if len(lines) != 3 || !strings.HasSuffix(lines[0], dcs.ErrUnavailable.Error()) ||
+		!strings.Contains(lines[1], "earlier state") || !strings.HasSuffix(lines[2], "available again") {
+		t.Errorf("the progress is %q, want the outage with its cause, the restore, and the end of the outage", lines)
 	}
 }
 
