@@ -185,7 +185,7 @@ func TestInterruptedChangesAreUncertain(t *testing.T) {
 	c := withHelper(t, cfg)
 	connect(t, c, 2)
 	check(t, c.Mkdir(t.Context(), "+data/warm"))
-	check(t, server.Freeze())
+	server.Freeze(t)
 	errs := make(chan error, 1)
 	started := make(chan struct{})
 	go func() { close(started); errs <- c.Mkdir(t.Context(), "+data/x") }()
@@ -217,7 +217,7 @@ func TestCallsRespectDeadlines(t *testing.T) {
 	f := must[*dss.File](t)(c.OpenFile(ctx, "+data/f", os.O_RDWR))
 	defer f.Close()
 	connect(t, c, 2)
-	check(t, server.Freeze())
+	server.Freeze(t)
 	begin := time.Now()
 	err := c.Mkdir(ctx, "+data/x") // fails after Timeout
 	if !errors.Is(err, os.ErrDeadlineExceeded) || !errors.Is(err, dss.ErrUncertain) || errors.Is(err, dss.ErrConnectionLost) {
@@ -267,7 +267,7 @@ func TestStuckHelpersAreReplaced(t *testing.T) {
 		cfg.Timeout, cfg.ConnectTimeout = 10*time.Second, time.Second // a connection can take this long on a busy machine
 	}
 	c := withHelper(t, cfg)
-	check(t, server.Freeze())
+	server.Freeze(t)
 	tries := 0
 	testkit.Await(t, time.Minute, "a call to find the server unreachable", func() bool {
 		_, err := c.Stat(t.Context(), "+data")

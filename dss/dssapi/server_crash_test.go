@@ -202,7 +202,7 @@ func TestWritesWithoutAServerDoNotHang(t *testing.T) {
 	}
 	defer f.Close()
 	for soon := 300 * time.Millisecond; ; soon *= 2 {
-		check(t, server.Freeze())
+		server.Freeze(t)
 		ended := make(chan error, 1)
 		go func() { ended <- second(f.WriteAt(random(3<<20), 512)) }() // in progress when the server dies
 		killed := make(chan struct{})

@@ -12,6 +12,9 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"testing"
+
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // Server is a running dssserver, either the stand-in or a real one. Its volume groups survive a
@@ -95,7 +98,7 @@ func (s *Server) End() {
 }
 
 // Freeze suspends the server (SIGSTOP), so that it accepts requests but answers none.
-func (s *Server) Freeze() error { return s.process.Process.Signal(syscall.SIGSTOP) }
+func (s *Server) Freeze(t testing.TB) { testkit.Freeze(t, s.process.Process.Pid) }
 
 // Thaw resumes the server, which then handles the pending requests.
 func (s *Server) Thaw() error { return s.process.Process.Signal(syscall.SIGCONT) }
