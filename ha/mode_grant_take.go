@@ -119,6 +119,7 @@ func (d grantArbiter) attribute(next *Reign) {
 
 // keepsRequest reports whether the pending request moves into the term that this node begins. It does if
 // the request asks this primary to step down, and only the manager or its lease has changed meanwhile.
+// A failover does not move: it may have been requested because this primary seemed lost, and could now lose its writes.
 func (d grantArbiter) keepsRequest() bool {
 	r := &d.c.Reign
 	planned := d.c.requested(RequestSwitchover) || d.c.requested(RequestFollow)
