@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/command"
@@ -121,5 +122,6 @@ func (s Setup) Revoke() error { return atomicfile.Remove(s.permitFile()) }
 func (s Setup) permitFunction() string {
 	return "permitted() {\n\t{ read -r permit <" + quote.Shell(s.permitFile()) + "; } 2>/dev/null || permit=\n" +
 		"\t[ \"$permit\" != " + quote.Shell(s.permit("")) + "\"$archive\" ] || return 0\n" +
-		"\techo \"the manager has not confirmed that the archive $archive exists, and that this member owns it\"\n\texit 1\n}\n"
+		"\techo \"the manager has not confirmed that the archive $archive exists, and that this member owns it\"\n" +
+		"\texit " + restore.ExitArchiveNotReady + "\n}\n"
 }

@@ -43,7 +43,7 @@ func (p probackup) command(name, archive string, args ...string) command.Cmd {
 // The predecessor's archiver then fails, which keeps its later segments out. The manager also runs the script, with
 // copies of segments. It then records the term only on a primary, because a standby's term_file can be from a failed promotion.
 const archiveScript = findArchive + `file=$home/wal/$archive/$2.gz terms=$home/terms/$archive
-[ -d "$home/wal/$archive" ] || { echo "$home/wal/$archive does not exist; the primary creates it before the first backup"; exit 1; }
+[ -d "$home/wal/$archive" ] || { echo "$home/wal/$archive does not exist; the primary creates it before the first backup"; exit ` + restore.ExitArchiveNotReady + `; }
 permitted
 part=$(mktemp "$home/wal/$archive/.part-XXXXXXXX")
 trap 'rm -f "$part"' EXIT

@@ -176,8 +176,10 @@ func (s Setup) scriptTail() string {
 	return "error=" + quote.Shell(filepath.Join(s.RunDir, errorFile)) + `
 set +e
 output=$(set -e; run "$@" 2>&1)
-[ $? != 0 ] || { rm -f "$error"; exit 0; }
+status=$?
+[ $status != 0 ] || { rm -f "$error"; exit 0; }
 printf '%s\n' "$output" | tee "$error" >&2
+[ $status != ` + restore.ExitArchiveNotReady + ` ] || exit $status
 exit 1
 `
 }

@@ -9,11 +9,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
@@ -42,7 +44,11 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 		return errors.Join(write(path, content), cmd.Run())
 	}
 	setTerm := func(term byte) error { return write("term_file", string([]byte{term, 0, 0, 0})) }
-	if err := push("first"); err == nil || s.ArchiveError() == nil {
+	notReady := func(err error) bool {
+		exit, ok := errors.AsType[*exec.ExitError](err)
+		return ok && strconv.Itoa(exit.ExitCode()) == restore.ExitArchiveNotReady
+	}
+	if err := push("first"); !notReady(err) || s.ArchiveError() == nil {
 		t.Fatalf("without an archive, the script returns %v and records %v, want errors", err, s.ArchiveError())
 	}
 	name, err := s.Archive()
@@ -50,7 +56,7 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 	clone := s
 	clone.Member.Address = "another:5432"
 	testkit.Must(t, clone.Permit(name, atomicfile.Owner{}))
-	if err := push("of a clone"); err == nil || !strings.Contains(s.ArchiveError().Error(), "owns it") {
+	if err := push("of a clone"); !notReady(err) || !strings.Contains(s.ArchiveError().Error(), "owns it") {
 		t.Fatalf("with the permit of another address, the script returns %v and records %v, want errors", err, s.ArchiveError())
 	}
 	testkit.Must(t, s.Permit(name, atomicfile.Owner{}), push("first"), push("first"), setTerm(10), push("second"), s.ArchiveError())

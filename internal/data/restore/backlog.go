@@ -23,6 +23,10 @@ import (
 // archive.
 const BacklogDir = "unarchived"
 
+// ExitArchiveNotReady is the exit status (EX_TEMPFAIL) with which the archive command of a backup repository reports
+// that the manager has yet to create or confirm the archive. It is a string, because the shell scripts contain it.
+const ExitArchiveNotReady = "75"
+
 // GapDir is the subdirectory of the run directory that records gaps in the archive which this member found
 // after a promotion and cannot fill. Each file has the name of a gap's last segment, and the promotion's time.
 const GapDir = "archive-gaps"

@@ -57,6 +57,7 @@ type Keeper struct {
 	next    time.Time     // when the next round is due
 	pause   time.Duration // between rounds that fail
 	primary bool          // in the latest observation
+	failing time.Time     // when the rounds began to fail
 	warning ha.Warning
 }
 
@@ -122,16 +123,34 @@ func (k *Keeper) Observe(o *ha.Observation, run func(func(context.Context))) {
 		if k.primary == primary {
 			k.next = time.Now().Add(max(k.pause, interval))
 		}
-		if err == nil {
-			k.warning = ha.Warning{}
-		} else if !errors.Is(err, errUnknownSettings) && ctx.Err() == nil {
-			k.warning = ha.Warning{
-				Code:  ha.AlarmArchiveFailing,
-				Since: cmp.Or(k.warning.Since, time.Now()),
-				Text:  "the WAL archive may have a gap from a change of primary: " + err.Error(),
-			}
+		if err == nil || ctx.Err() == nil {
+			k.report(err, time.Now())
 		}
 	})
+}
+
+// notReadyPatience is how long a new archive may reject segments without an alarm.
+const notReadyPatience = 30 * time.Second
+
+// report updates the warning with the result of a round. The caller holds k.mu.
+func (k *Keeper) report(err error, now time.Time) {
+	if err == nil {
+		k.failing = time.Time{}
+		k.warning = ha.Warning{}
+		return
+	}
+	if errors.Is(err, errUnknownSettings) {
+		return
+	}
+	k.failing = cmp.Or(k.failing, now)
+	if errors.Is(err, errNotReady) && now.Sub(k.failing) < notReadyPatience {
+		return
+	}
+	k.warning = ha.Warning{
+		Code:  ha.AlarmArchiveFailing,
+		Since: k.failing,
+		Text:  "the WAL archive may have a gap from a change of primary: " + err.Error(),
+	}
 }
 
 var errUnknownSettings = errors.New("cannot read the archive settings")

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -43,6 +44,9 @@ func holds(listed map[string]string, path string) bool {
 	return archived.Name() != name || (err == nil && own.Size() == archived.Size())
 }
 
+// errNotReady means that the archive is expected to accept segments soon, as after a restore, which starts a new one.
+var errNotReady = errors.New("the archive is not ready")
+
 // store archives a file as the server would (pgarch.cpp: pgarch_archiveXlog). The server splits the
 // command at white space, and runs it without a shell.
 func (k *Keeper) store(ctx context.Context, s Settings, path string, primary bool) error {
@@ -71,8 +75,12 @@ func (k *Keeper) store(ctx context.Context, s Settings, path string, primary boo
 	line := strings.NewReplacer("%%", "%", "%f", name, "%p", relative).Replace(s.Command)
 	env := append(slices.Clip(k.Environment), fmt.Sprint("GAUSSKIT_ON_PRIMARY=", primary)) // for the script of package backuprepo
 	out, err := command.Cmd{Path: "/usr/bin/env", Args: strings.Fields(line), Dir: dataDir, Env: env, User: k.Account.User}.Run(ctx)
-	if err != nil {
-		return fmt.Errorf("archive_command failed: %w: %.200s", err, strings.TrimSpace(string(out.Stderr)))
+	if err == nil {
+		return nil
 	}
-	return nil
+	failure := errors.New("archive_command failed")
+	if exit, ok := errors.AsType[*command.ExitError](err); ok && strconv.Itoa(exit.Code) == restore.ExitArchiveNotReady {
+		failure = errNotReady
+	}
+	return fmt.Errorf("%w: %w: %.200s", failure, err, strings.TrimSpace(string(out.Stderr)))
 }
