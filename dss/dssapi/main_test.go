@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -106,18 +105,12 @@ func runReal(m *testing.M, library string) int {
 	return m.Run()
 }
 
-// keys counts the shared memory keys that this process has assigned to real servers. The first key
-// is 64, and each later key is one lower.
-var keys atomic.Int32
-
-func nextKey() int { return 64 - int(keys.Add(1)-1)%32 }
-
 func startReal(group string) (*dssstub.Server, string, error) {
 	dir, err := os.MkdirTemp("", "dss")
 	if err != nil {
 		return nil, "", err
 	}
-	server, err := shared.real.Start(dir, group, nextKey())
+	server, err := shared.real.Start(dir, group)
 	return server, dir, err
 }
 
@@ -196,7 +189,7 @@ func newStandby(t testing.TB) dss.ClientConfig {
 		if real.CM = os.Getenv("GAUSSKIT_LIBCMCLIENT"); real.CM == "" {
 			real.CM = must[string](t)(cmstub.Build(t.Context(), dir))
 		}
-		server, err = real.StartStandby(dir, "data", nextKey())
+		server, err = real.StartStandby(dir, "data")
 	}
 	check(t, err)
 	t.Cleanup(server.End)

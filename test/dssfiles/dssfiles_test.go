@@ -38,9 +38,8 @@ func TestControlPlaneFileAccess(t *testing.T) {
 	dir, err := os.MkdirTemp("", "dss") // the path of the socket must be short
 	testkit.Must(t, err)
 	defer os.RemoveAll(dir)
-	const sharedMemoryKey = 33 // pools use 1 to 32, and package dssapi counts down from 64
 	programs := dssstub.Real{Program: program, Command: filepath.Join(filepath.Dir(program), "dsscmd"), Library: filepath.Dir(library)}
-	server, err := programs.Start(dir, "data", sharedMemoryKey)
+	server, err := programs.Start(dir, "data")
 	testkit.Must(t, err)
 	defer server.End()
 	client, err := dss.Open(t.Context(), dss.ClientConfig{

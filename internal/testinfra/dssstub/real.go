@@ -28,17 +28,22 @@ type Real struct {
 const volumeSize = 512 << 20
 
 // Start creates a DSS instance in dir. Its volume group is stored in a regular file, filled with
-// 0xEE to imitate old data. The shared memory key must be between 1 and 64 and unique on the
-// machine. The path of the socket in dir must be shorter than 108 bytes.
-func (r Real) Start(dir, group string, key int) (*Server, error) {
+// 0xEE to imitate old data. The path of the socket in dir must be shorter than 108 bytes.
+func (r Real) Start(dir, group string) (*Server, error) {
 	ports, err := freeport.Take(1)
 	if err != nil {
 		return nil, err
 	}
+	key, release, err := reserveKey()
+	if err != nil {
+		return nil, err
+	}
 	if err := r.makeGroup(dir, []string{dir}, group, key, ports, ""); err != nil {
+		release()
 		return nil, err
 	}
 	s := r.server(dir, r.env(dir))
+	s.also = release
 	return s, s.Restart()
 }
 

@@ -18,17 +18,23 @@ import (
 // StartStandby is like [Real.Start], but creates two instances on one volume and returns the
 // standby. It runs gausskit agents in place of the openGauss cluster manager (CM). Stopping the
 // returned server stops both instances.
-func (r Real) StartStandby(dir, group string, key int) (*Server, error) {
+func (r Real) StartStandby(dir, group string) (*Server, error) {
 	ports, err := freeport.Take(2)
+	if err != nil {
+		return nil, err
+	}
+	key, release, err := reserveKey()
 	if err != nil {
 		return nil, err
 	}
 	homes := []string{filepath.Join(dir, "0"), filepath.Join(dir, "1")}
 	if err := r.makeGroup(dir, homes, group, key, ports, "DSS_CM_SO_NAME="+filepath.Base(r.CM)+"\n"); err != nil {
+		release()
 		return nil, err
 	}
 	ended, err := serveCM(homes)
 	if err != nil {
+		release()
 		return nil, err
 	}
 	var servers []*Server
@@ -38,7 +44,11 @@ func (r Real) StartStandby(dir, group string, key int) (*Server, error) {
 		servers = append(servers, r.server(home, env))
 	}
 	master, standby := servers[0], servers[1]
-	standby.also = func() { master.End(); ended() }
+	standby.also = func() {
+		master.End()
+		ended()
+		release()
+	}
 	if err := errors.Join(master.Restart(), standby.Restart()); err != nil {
 		standby.End()
 		return nil, err
