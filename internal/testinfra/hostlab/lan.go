@@ -65,7 +65,8 @@ func New(t *testing.T, n int) *LAN {
 	return lan
 }
 
-// again reruns the calling test in a private network namespace.
+// again reruns the calling test in private network and IPC namespaces. DSS has only 64 keys for its
+// shared memory, and a dssserver destroys the memory of another test's server with the same key.
 func again(t *testing.T) {
 	t.Helper()
 	for _, program := range []string{"ip", "nsenter"} {
@@ -87,12 +88,12 @@ func again(t *testing.T) {
 	})
 	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
 	cmd.Env = append(os.Environ(), inside+"=1")
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWIPC}
 	transcript := &longtest.Transcript{OnLine: func(line string) { fmt.Fprintln(t.Output(), line) }}
 	cmd.Stdout, cmd.Stderr = transcript, transcript
 	err := cmd.Run()
 	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOSYS) || errors.Is(err, syscall.EINVAL) {
-		longtest.Missing(t, "cannot create a network namespace: %v", err)
+		longtest.Missing(t, "cannot create network and IPC namespaces: %v", err)
 	}
 	switch result := transcript.Tests[t.Name()]; {
 	case result == nil:
