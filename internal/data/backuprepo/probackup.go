@@ -86,7 +86,10 @@ func (p probackup) Script() string {
 // listScript prints the input of parseControls. It adds a line with ownersKey for each owner of an archive, and one with
 // outerKey for each tablespace of a backup that is not in the backup's data directory.
 const listScript = `[ -e "$1" ] || exit 0; cd "$1"; [ -e backups ] || exit 0
-for file in ` + ownersKey + `/*; do [ ! -f "$file" ] || sed "s|^|` + ownersKey + `:${file##*/} |" "$file"; done
+for file in ` + ownersKey + `/*; do
+	case $file in *.new) continue; esac
+	[ ! -f "$file" ] || sed "s|^|` + ownersKey + `:${file##*/} |" "$file"
+done
 cd backups
 find . -maxdepth 3 -size +0 \( -name pg_probackup.conf -o -name backup.control \) -exec grep -H '' {} +
 for map in ./*/*/database/tablespace_map; do
@@ -103,12 +106,20 @@ func (p probackup) List(ctx context.Context) (Catalog, error) {
 	if err := p.checkDirectory(ctx); err != nil {
 		return nil, err
 	}
-	out, err := p.shell(ctx, shortTimeout, listScript, p.path())
-	if err != nil {
-		return nil, err
+	began := time.Now()
+	for attempt := 1; ; attempt++ {
+		out, err := p.shell(ctx, shortTimeout, listScript, p.path())
+		if err == nil {
+			return parseCatalog(string(out)), nil
+		}
+		if attempt == listAttempts || time.Since(began) >= shortTimeout {
+			return nil, err
+		}
 	}
-	return parseCatalog(string(out)), nil
 }
+
+// listAttempts is how often listScript may fail. It takes no lock, and fails if a member deletes a file that it has just found.
+const listAttempts = 3
 
 // parseCatalog is like parseControls, but does not rely on dates in the future.
 func parseCatalog(text string) Catalog {
