@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
+	"github.com/gausskit/gausskit/internal/data/dssdb"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/host/command"
@@ -52,6 +53,9 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 	// interfere with the start. Also, the host may register with the storage only while both are
 	// stopped.
 	if err := e.stop(ctx, ha.StopKill); err != nil {
+		return err
+	}
+	if err := dssdb.CheckMemory(e.cfg.DSS.Home); err != nil {
 		return err
 	}
 	if err := e.prepare(); err != nil {

@@ -5,9 +5,7 @@ package dssdb
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
@@ -42,7 +40,7 @@ func (s *Storage) StartScratch(ctx context.Context, o Options) (*Server, error) 
 	if err != nil {
 		return nil, err
 	}
-	key, err := s.freeKey()
+	key, err := s.scratchMemoryKey()
 	if err != nil {
 		return nil, err
 	}
@@ -100,35 +98,4 @@ func freeAddresses(n int) (addresses []string, err error) {
 		addresses = append(addresses, l.Addr().String())
 	}
 	return addresses, nil
-}
-
-// freeKey returns a value for _SHM_KEY that neither the storage's dssserver nor a running one has. A dssserver would
-// otherwise replace the shared memory of the other. The value is the highest byte of a segment's key (dss_instance.c).
-func (s *Storage) freeKey() (int, error) {
-	const keys = 64
-	inst, err := dss.OpenInst(dss.InstPath(s.Home))
-	if err != nil {
-		return 0, err
-	}
-	used := map[int]bool{1: true} // the default
-	if own, set := inst.Get("_SHM_KEY"); set {
-		n, _ := strconv.Atoi(own.Value) // dssserver rejects an invalid one
-		used[n] = true
-	}
-	segments, err := os.ReadFile("/proc/sysvipc/shm")
-	if err != nil {
-		return 0, err
-	}
-	for line := range strings.Lines(string(segments)) {
-		var key int64
-		if _, err := fmt.Sscan(line, &key); err == nil { // the first line is a header
-			used[int(uint32(key)>>24)] = true
-		}
-	}
-	for _, n := range rand.Perm(keys) {
-		if !used[n+1] {
-			return n + 1, nil
-		}
-	}
-	return 0, errors.New("every value of _SHM_KEY is in use on this host")
 }

@@ -65,6 +65,9 @@ func (s *Storage) Start(ctx context.Context, o Options) (*Server, error) {
 			return nil, err
 		}
 	}
+	if err := CheckMemory(s.Home); err != nil {
+		return nil, err
+	}
 	server := &Server{Storage: s, Options: o}
 	if err := server.start(ctx, id); err != nil {
 		server.Stop()
@@ -132,7 +135,7 @@ func (s *Server) start(ctx context.Context, id int) error {
 			return err
 		}
 	}
-	server := s.program(filepath.Join(s.Programs, "dssserver"), "-D", s.Home)
+	server := s.program(filepath.Join(s.Programs, serverProgram), "-D", s.Home)
 	server.Output = s.Log
 	var exit error
 	s.exited = make(chan struct{})

@@ -83,3 +83,6 @@ func StartedFor(int, os.FileInfo, string) bool { return false }
 
 // MayRun cannot list the processes on this platform.
 func MayRun(string) bool { return true }
+
+// AttachedKeys finds no processes on this platform.
+func AttachedKeys(string) map[uint32]int { return nil }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/data/dssdb"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/respool"
@@ -52,13 +53,17 @@ func (i Instance) dssPort() uint16 { return i.Address.Port() + 10 }
 
 // Plan returns the steps that create the instances at an address.
 func (p *Pool) Plan(own netip.Addr) (plan.Plan, error) {
-	all, err := p.cluster().Plan()
+	// The hash usually also avoids the key of a pool that is stopped now.
+	key, err := dssdb.ChooseMemoryKey(DSSHome(p.local(own)[0].DataDir), crc32.ChecksumIEEE([]byte(p.Volumes[0])))
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	all, err := p.cluster(key).Plan()
 	all.Steps = slices.DeleteFunc(all.Steps, func(s plan.Step) bool { return s.Host != own.String() })
 	return all, err
 }
 
-func (p *Pool) cluster() respool.Cluster {
-	const shmKeys = 64
+func (p *Pool) cluster(shmKey int) respool.Cluster {
 	first := p.Instances[0].DataDir
 	c := respool.Cluster{
 		Name: p.Name, Release: p.Release, Data: "data", Storage: respool.StorageShared,
@@ -77,8 +82,7 @@ func (p *Pool) cluster() respool.Cluster {
 	for id, i := range p.Instances {
 		c.Members = append(c.Members, respool.Member{
 			Name: fmt.Sprint("dn_", 6001+id), Host: i.Address.Addr().String(), Addr: i.Address.Addr(), Port: i.Address.Port(), DSSPort: i.dssPort(),
-			DataDir: i.DataDir, DSSHome: DSSHome(i.DataDir),
-			ShmKey: 1 + int(crc32.ChecksumIEEE([]byte(p.Volumes[0]))%shmKeys), // two pools on a machine need different keys
+			DataDir: i.DataDir, DSSHome: DSSHome(i.DataDir), ShmKey: shmKey,
 		})
 	}
 	if p.Trial {
