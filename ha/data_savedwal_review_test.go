@@ -29,6 +29,11 @@ func TestWhenSavedWALHoldsARejoin(t *testing.T) {
 	later, laterUnknown := promotionEntry(4, 3, 5, 900, LossSafe), promotionEntry(4, 3, 5, 900, LossUnknown)
 	laterForced := laterUnknown
 	laterForced.Forced = true
+	reelected, restarted := promotionEntry(3, 2, 3, 100, LossSafe), promotionEntry(3, 2, 3, 100, LossSafe)
+	reelected.Former, restarted.Former = "m2", "m2"
+	reelected.Candidates[0].Timeline = 3
+	firstOfM1 := first
+	firstOfM1.Holder = "m1"
 
 	tail := SavedWAL{Commits: 3, FirstCommit: 120, Timeline: 2, End: 200, ForkTimeline: 2, Fork: 100, NextTimeline: 3}
 	sibling, shorterSibling := promotionEntry(3, 2, 4, 150, LossSafe), promotionEntry(3, 2, 4, 100, LossSafe)
@@ -46,6 +51,8 @@ func TestWhenSavedWALHoldsARejoin(t *testing.T) {
 		"no commits":                    {[]TermEntry{first, unknown}, with(func(s *SavedWAL) { s.Commits = 0 }), ""},
 		"a later primary had more of the shared timeline": {[]TermEntry{first, safe, sibling}, own, ""},
 		"its own term had more of the shared timeline":    {[]TermEntry{first, short, shorterSibling}, own, ""},
+		"a re-election began the timeline":                {[]TermEntry{restarted}, tail, ""},
+		"the primary's own promotion was not recorded":    {[]TermEntry{first, reelected}, tail, ""},
 		"unreadable WAL of the current term":              {[]TermEntry{first}, SavedWAL{Commits: CommitsUnknown, Timeline: 2}, ""},
 
 		"unproven failover":                {[]TermEntry{first, unknown}, tail, "term 2 is not proven"},
@@ -56,6 +63,8 @@ func TestWhenSavedWALHoldsARejoin(t *testing.T) {
 		"short promotion called safe":      {[]TermEntry{first, short}, tail, "more WAL than it was promoted with"},
 		"first term of a new store":        {[]TermEntry{promotionEntry(1, 0, 3, 100, LossSafe)}, tail, "does not show"},
 		"history begins with a resumption": {[]TermEntry{resumed}, tail, "does not show"},
+		"it begins with a re-election":     {[]TermEntry{reelected}, tail, "does not show"},
+		"a gap precedes the re-election":   {[]TermEntry{firstOfM1, reelected}, tail, "does not show"},
 		"history begins too late":          {[]TermEntry{later}, tail, "does not show"},
 		"no history":                       {nil, tail, "no failover"},
 		"ahead on the current timeline":    {[]TermEntry{first}, with(func(s *SavedWAL) { s.NextTimeline = 0 }), "no failover"},

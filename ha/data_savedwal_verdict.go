@@ -220,13 +220,23 @@ func writtenAfterConsent(terms []TermEntry, s *SavedWAL) string {
 
 // judged reports whether this term's election assessed data loss on the timeline where the saved
 // WAL diverged. It returns false for the first term in a new store, which has no information about
-// earlier terms. It also returns false if the primary merely continued from its previous term,
+// earlier terms. It also returns false if the primary merely continued a term that the history lacks,
 // because the new term inherits the timeline but not the assessment.
 func (e *TermEntry) judged(entries []TermEntry, s *SavedWAL) bool {
 	if e.Parent == 0 || e.Parent > max(s.ForkTimeline, s.Timeline) {
 		return false
 	}
+	if e.mayInheritTimeline() {
+		i := slices.IndexFunc(entries, func(other TermEntry) bool { return other.Term == e.Term })
+		return i > 0 && entries[i-1].Holder == e.Holder && entries[i-1].Timeline == e.Parent
+	}
 	return len(e.Candidates) > 0 || entries[0].Term < e.Term
+}
+
+// mayInheritTimeline reports whether the primary succeeded itself, and no election shows it on an older timeline.
+func (e *TermEntry) mayInheritTimeline() bool {
+	wasOlder := func(v Verdict) bool { return v.Member == e.Holder && v.Timeline != 0 && v.Timeline < e.Timeline }
+	return e.Holder == e.predecessor() && !slices.ContainsFunc(e.Candidates, wasOlder)
 }
 
 // electedWith reports whether this term's primary is missing a saved commit even though the WAL

@@ -192,6 +192,7 @@ func brokenSeeds() []brokenSeed {
 		{3006857, hatest.ThemeDCF, "a leader that had hung learned late that a majority had its row"},
 		{86128763601329, hatest.ThemeOf(86128763601329), "a forced failover promoted a member before a lease that the store had lost could expire"},
 		{86128763603736, hatest.ThemeOf(86128763603736), "a founder that had stopped an unobservable server waited for a copy of a database that did not exist"},
+		{141239209201004, hatest.ThemeOf(141239209201004), "a re-election counted as the verdict on a failover that the history had lost"},
 	}
 }
 
