@@ -47,7 +47,9 @@ func TestOnlyTheFirstHostFormats(t *testing.T) {
 }
 
 func TestHostIsCheckedBeforeAnyChange(t *testing.T) {
-	dir := t.TempDir()
+	dir, err := os.MkdirTemp("", "pool") // the name of t.TempDir can exceed the 63 bytes of a volume's path
+	testkit.Must(t, err)
+	defer os.RemoveAll(dir)
 	other, err := net.Listen("tcp", "127.0.0.1:0")
 	testkit.Must(t, err)
 	defer other.Close()
