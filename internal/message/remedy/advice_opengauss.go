@@ -83,7 +83,7 @@ var sharedStorageProblems = []advice{ // read-only
 	{
 		causes:   []string{cause.StorageNotFenced},
 		messages: []string{"a lost member cannot be fenced at the storage, so no other member takes over: …"},
-		do:       "Restart the lost member's manager. If its host is lost, set `storage.fence` on this member and restart this manager. `gausskit failover` does not work in this mode",
+		do:       "Restart the lost member's manager. If its host is lost, set `storage.fence` on this member and restart this manager. `gausskit failover` needs that fence too",
 	},
 	{
 		causes:   []string{cause.InstanceUnknown},
