@@ -75,7 +75,20 @@ func (sp *stopper) stop(orderly bool) {
 // delaysStart reports whether a shutdown with the cluster is still in progress although the cluster should run again. Where the
 // database elects its primary, the other members may be waiting for this one.
 func (sp *stopper) delaysStart(f *Flight) bool {
-	return f.Limit == clusterStopLimit && sp.mode == StopFast && !sp.c.Pause.Stopped && sp.set.Arbitration.databaseElects()
+	return sp.outlastsClusterStop(f) && sp.set.Arbitration.databaseElects()
+}
+
+func (sp *stopper) outlastsClusterStop(f *Flight) bool {
+	return f.Limit == clusterStopLimit && sp.mode == StopFast && !sp.c.Pause.Stopped
+}
+
+// endOverdueShutdown limits a standby's shutdown with the cluster once the cluster should run again, because commits
+// may be waiting for that standby.
+func (sp *stopper) endOverdueShutdown() {
+	f := &sp.flights[LaneStop]
+	if f.ID != 0 && sp.outlastsClusterStop(f) && sp.reached(f.Begun.Add(sp.set.PromoteLimit)) {
+		sp.order(Action{Kind: ActStop, Stop: StopImmediate, Limit: sp.timeout()})
+	}
 }
 
 // timeout returns the timeout of a stop. Settings that changed after the lease was created cannot

@@ -58,6 +58,9 @@ func (d grantArbiter) duty() {
 		d.dutyStopped()
 		return
 	}
+	if d.stopsAsStandby() {
+		d.stopper.endOverdueShutdown()
+	}
 	switch d.state {
 	case StateStarting:
 		d.job.considerReinit()

@@ -18,7 +18,11 @@ func (d grantArbiter) stopsWithCluster() bool {
 
 // keepsStopped reports whether this member does not lead, and its server must stop or stay stopped.
 func (d grantArbiter) keepsStopped() bool {
-	return d.c.Pause.Stopped && oneOf(d.state, StateStandby, StateElecting, StateRebuilding)
+	return d.c.Pause.Stopped && d.stopsAsStandby()
+}
+
+func (d grantArbiter) stopsAsStandby() bool {
+	return oneOf(d.state, StateStandby, StateElecting, StateRebuilding)
 }
 
 // dutyStopped stops a standby's server after the primary's.

@@ -193,6 +193,7 @@ func brokenSeeds() []brokenSeed {
 		{86128763601329, hatest.ThemeOf(86128763601329), "a forced failover promoted a member before a lease that the store had lost could expire"},
 		{86128763603736, hatest.ThemeOf(86128763603736), "a founder that had stopped an unobservable server waited for a copy of a database that did not exist"},
 		{141239209201004, hatest.ThemeOf(141239209201004), "a re-election counted as the verdict on a failover that the history had lost"},
+		{141239209218503, hatest.ThemeOf(141239209218503), "a standby's shutdown with the cluster still hung ten minutes after the start"},
 	}
 }
 
