@@ -289,6 +289,24 @@ func TestCMRefusesToStart(t *testing.T) {
 	})
 }
 
+// TestRefusedPromotionIsRepeated covers a pending server that answers neither gs_ctl nor gsql just after its start.
+func TestRefusedPromotionIsRepeated(t *testing.T) {
+	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
+		requests := 0
+		w.before = func(h *sitesim.Host, args []string) (plan.Result, bool) {
+			if slices.Contains(args, "notify") {
+				requests++
+			}
+			asks := slices.Contains(args, "notify") || args[0] == "gsql"
+			return plan.Result{Exit: 1, Stderr: []byte("the database system is starting up\n")}, asks && requests == 1
+		}
+		w.run(switchover)
+		if requests != 2 {
+			t.Errorf("gs_ctl notify ran %d times, want 2", requests)
+		}
+	})
+}
+
 // TestFilesAreInPlaceBeforeTheStart verifies that the run mode and the maintenance file are written
 // before the servers and CM start, because both are read only at startup.
 func TestFilesAreInPlaceBeforeTheStart(t *testing.T) {
