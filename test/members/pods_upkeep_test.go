@@ -92,7 +92,7 @@ func TestReconcileAndScheduledBackups(t *testing.T) {
 		s.files["app"] = "Third_of_app3"
 		s.deliver(next)
 		s.awaitOutput(next, "PASSWORD ***")
-		if log := s.ReadFile(next.Log); strings.Count(log, "applied a change") != 1 || strings.Contains(log, "scheduled backup") {
+		if log := s.ReadFile(next.Log); strings.Count(log, "changed a role or a database") != 1 || strings.Contains(log, "scheduled backup") {
 			s.Error("the next primary has repeated a change or a backup")
 		}
 		s.files["more"] = "backup: {run: [/bin/echo, copied]}\nbackupSchedule: '@every 1s'\n"
