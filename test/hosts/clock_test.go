@@ -59,7 +59,7 @@ func TestPrimaryBootsWithAWrongClock(t *testing.T) {
 	n.Restart(wrong)
 	n.AwaitOutput(other, 0, "the clock of "+wrong.Name+" is 270 days ahead of the other hosts' clocks", "status")
 	n.Await("the host to distrust its clock", func() error {
-		if !strings.Contains(n.ReadFile(wrong.Log), "suspending scheduled switchovers") {
+		if !strings.Contains(n.ReadFile(wrong.Log), "suspending schedules") {
 			return os.ErrNotExist
 		}
 		return nil

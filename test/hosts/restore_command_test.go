@@ -164,6 +164,7 @@ func (n *newcomer) restoreWithout(lost *host) {
 // confined, with a tablespace whose directory is missing, and inherits a limit that is below the default.
 func TestRestoreReadsTheEndOfATimeline(t *testing.T) {
 	t.Setenv("GAUSSKIT_CONFINE_COPY", "on")
+	t.Setenv("TMPDIR", "/tmp") // a confined server cannot create shared memory in /dev/shm if its data is below that directory
 	n := newNewcomer(t, fixture.PostgreSQL)
 	if n == nil {
 		return
