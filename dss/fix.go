@@ -13,6 +13,17 @@ import (
 // exact duplicate lines. It returns the problems that it fixed; [Inst.Lint] reports the rest.
 // Included files are not changed.
 func (c *Inst) Mend(t Target) Problems {
+	var all Problems
+	for { // one fix can allow another, as when it leaves two equal lines
+		repaired := c.fixOnce(t)
+		if len(repaired) == 0 {
+			return all
+		}
+		all = append(all, repaired...)
+	}
+}
+
+func (c *Inst) fixOnce(t Target) Problems {
 	var repaired Problems
 	for _, p := range c.Lint(t) {
 		if p.File == c.name && p.Line > 0 && c.suggestFix(p, t) {

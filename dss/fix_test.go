@@ -62,6 +62,7 @@ func ExampleInst_Mend() {
 func FuzzMend(f *testing.F) {
 	f.Add(read(f, "recipe/dss_inst.inst0.ini"))
 	f.Add("# " + strings.Repeat("x", 2048) + "\n")
+	f.Add("DSS_NODES_LIST=0:1.2.3.4:1611, 1:1.2.3.5:1611\nDSS_NODES_LIST=0:1.2.3.4:1611, 1:1.2.3.5:1611\n")
 	f.Add("DISK_TYPE=vtable\n_SHM_KEY=2\n_shm_key = 2\nDSS_NODES_LIST=, 0:1.2.3.4:1611")
 	f.Fuzz(func(t *testing.T, text string) {
 		c := dss.ParseInst("f", text)
