@@ -289,7 +289,7 @@ func TestCMRefusesToStart(t *testing.T) {
 	})
 }
 
-// TestRefusedPromotionIsRepeated covers a pending server that answers neither gs_ctl nor gsql just after its start.
+// TestRefusedPromotionIsRepeated covers a first request that fails, and a pending server that rejects queries.
 func TestRefusedPromotionIsRepeated(t *testing.T) {
 	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
 		requests := 0

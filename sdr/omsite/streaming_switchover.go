@@ -354,7 +354,7 @@ func (s streaming) promoteFirst(ctx context.Context) error {
 func (s streaming) notifyPrimary(ctx context.Context, n *Node, term uint64) error {
 	output, v := "", server{role: rolePending}
 	err := s.until(ctx, func(ctx context.Context) (string, error) {
-		if v.role == rolePending || v.err != nil { // gs_ctl also refuses a server that does not answer yet
+		if v.role == rolePending || v.err != nil { // a pending server rejects ordinary queries
 			r, err := s.ctlWithTimeout(ctx, n, "notify", "-D", n.Dir, "-M", modePrimary, "-T", fmt.Sprint(term))
 			if err != nil {
 				return "", err

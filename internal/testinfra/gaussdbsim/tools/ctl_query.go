@@ -83,12 +83,22 @@ func ask(ctx context.Context, conn *pgconn.PgConn, text string) ([]opengauss.Row
 	return rows, results[0].Err
 }
 
-// role queries the server's role, and returns "" if it reports none.
+// savedRole returns the role in gaussdb.state, or "".
+func (c *ctl) savedRole() string {
+	st, err := c.dir.ReadState()
+	if err != nil || st.Mode == opengauss.ModeUnknown {
+		return ""
+	}
+	return st.Mode.String()
+}
+
+// role queries the server's role, and returns "" if it reports none. Like get_runmode in pg_ctl.cpp, it reads the
+// state file if it cannot log in.
 func (c *ctl) role() string {
 	ctx := context.Background()
 	conn, err := c.connect(ctx)
 	if err != nil {
-		return ""
+		return c.savedRole()
 	}
 	defer conn.Close(ctx)
 	rows, err := ask(ctx, conn, "select local_role, db_state from pg_stat_get_stream_replications()")
