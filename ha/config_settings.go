@@ -82,7 +82,7 @@ type Settings struct {
 
 	// FailSafe lets a primary in lease mode keep accepting writes during a store outage, as long as
 	// every other member agrees not to be promoted. The primary stops if any member is unreachable
-	// or its manager is down; see docs/start/modes.md. It is not allowed in quorum mode. Default false.
+	// or its manager is down; see docs/start/fail-safe.md. It is not allowed in quorum mode. Default false.
 	FailSafe bool
 
 	// Arbitration selects the mechanism that decides which member accepts writes: the leader lock

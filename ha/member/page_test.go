@@ -115,7 +115,7 @@ func TestManualMatchesTheMemberFile(t *testing.T) {
 	var table strings.Builder
 	table.WriteString("| key | value | default | meaning |\n|---|---|---|---|\n")
 	for _, k := range keysOf(reflect.TypeFor[member.Config](), "") {
-		if strings.HasPrefix(k.name, "partner.store.") { // that row refers to store
+		if strings.HasPrefix(k.name, "partner.store.") || strings.HasPrefix(k.name, "setup.restore.repository.s3.") { // their section's row refers to another
 			continue
 		}
 		said := comments[k.comment]

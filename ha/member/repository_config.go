@@ -36,7 +36,7 @@ type BackupRepository struct {
 type Repository struct {
 	// Location is the source cluster's backupRepository.location.
 	Location string `json:"location,omitempty" yaml:"location,omitempty"`
-	// S3 configures the access to the bucket. The permission to read is enough.
+	// S3 configures the access to the bucket, with the keys of backupRepository.s3. The permission to read is enough.
 	S3 S3 `json:"s3,omitzero" yaml:"s3,omitempty"`
 }
 
