@@ -43,11 +43,10 @@ var alarmAdvice = append([]advice{ // read-only
 			"there is no primary: no running member has the cluster's database 7312…: start the managers of m3, which may have it",
 		},
 		do: "Start the members that the alarm names, and check that the data volumes are mounted. If the primary was lost during a major " +
-			"upgrade, the standbys still have the old database: see [recover from a " +
-			"failure](../operate/upgrade-database.md#undo-an-upgrade-or-recover-from-a-failure). If no member has the data, or you are " +
-			"[restoring a backup in place](../operate/point-in-time-recovery.md), stop the managers and [delete the old cluster's " +
-			"records](../operate/start-over.md#start-over): with the embedded store, run `gausskit set-aside` on every host; with an external etcd, " +
-			"run `gausskit forget`.",
+			"upgrade, see [failed upgrades](upgrade-failures.md#failures). If no member has the data, or you are [restoring a backup in " +
+			"place](../operate/point-in-time-recovery.md), stop the managers and [delete the old cluster's " +
+			"records](../operate/start-over.md#start-over): with the embedded store, run `gausskit set-aside` on every host; with an external " +
+			"etcd, run `gausskit forget`.",
 	},
 	{
 		code:     "starting",
@@ -168,7 +167,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "rejoining",
 		messages: []string{"m2: its data is being copied or rewound from m1"},
-		do:       "Wait for the copy or rewind to finish. Copying a large database takes about as long as making a base backup of it.",
+		do:       "Wait. A copy takes about as long as a base backup.",
 	},
 	{
 		code:     "probe-failed",
@@ -388,10 +387,10 @@ var alarmAdvice = append([]advice{ // read-only
 		code: "files-missing",
 		messages: []string{"the tablespace in … is missing; mount its volume …", "the WAL directory … is missing or empty; mount its volume",
 			"tablespace files are missing: …", "the tablespace in … is older than the data directory; …", "the WAL lacks the last checkpoint at …"},
-		do: "If the file system of the tablespace or of the WAL is not mounted, mount it; a stopped server stays stopped until then. Otherwise, on a standby, run `gausskit reinit MEMBER`. If it is the only " +
-			"synchronous standby, add `--force`; writes then wait for the copy. If the alarm is on the primary, first switch over to a healthy " +
-			"standby, or run `gausskit failover` if the primary's server is stopped. Do the same for an outdated volume whose current copy is lost. Do not reinitialize the healthy standby, because a copy from the damaged primary would lack the same files. If every " +
-			"member lacks the files, restore the tables from a backup or drop them. See [Tablespaces](../opengauss/setup.md#tablespaces).",
+		do: "Mount the missing volume of the tablespace or the WAL. If the files are lost or outdated, run `gausskit reinit MEMBER`. A lost " +
+			"volume needs `--force`. So does the only synchronous standby, and writes then wait for the copy. If MEMBER is the primary, first " +
+			"switch over, or run `gausskit failover` if its server is stopped. Do not reinitialize a healthy standby from a damaged primary. If " +
+			"every member lacks the files, restore the tables from a backup or drop them. See [Tablespaces](../opengauss/setup.md#tablespaces).",
 	},
 	{
 		code:     "wal-retention",

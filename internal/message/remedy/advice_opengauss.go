@@ -51,8 +51,8 @@ var dcfProblems = []advice{ // read-only
 	{
 		causes:   []string{cause.UnconfirmedLeader},
 		messages: []string{"leads the group in term 3, but m2 was elected in term 8; waiting for a majority to confirm this member as the leader"},
-		do: "Usually this member is a former leader and cannot commit; check its network connection. The message also appears if a restore from " +
-			"a backup has reset the group's term numbers. In that case, start the other members' managers",
+		do: "A former leader cannot commit; check its network connection. If a restore has reset the group's term numbers, start the other " +
+			"members' managers",
 	},
 	{
 		causes:   []string{cause.SurvivorChanged},

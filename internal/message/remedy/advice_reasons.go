@@ -67,8 +67,8 @@ var reasons = []advice{ // read-only
 			"data of another database",
 			"its data directory holds a different database",
 		},
-		do: "The member is in the wrong cluster. Point it at the store of the cluster that it belongs to, or run `gausskit reinit --force`, " +
-			"which moves its data to another directory and copies the primary's data",
+		do: "Point the member at the store of its own cluster, or run `gausskit reinit --force`, which moves its data aside and copies the " +
+			"primary's",
 	},
 	{
 		reasons: []ha.Reason{ha.ReasonServerUnfit, ha.ReasonUnfit, ha.ReasonObjected},

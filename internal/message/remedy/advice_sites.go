@@ -111,7 +111,7 @@ var secondSiteProblems = []advice{ // read-only
 	{
 		causes:   []string{cause.StorageNotTaken},
 		messages: []string{"another tool has made the storage follow another cluster: promote it with that tool, or forget this cluster and start its managers as a standby cluster"},
-		do:       "On shared storage: no server is started, because both clusters would accept writes. Promote the storage with that tool, or run `gausskit forget` and start the managers as a standby cluster",
+		do:       "On shared storage: promote the storage with that tool, or run `gausskit forget` and start the managers as a standby cluster",
 	},
 	{
 		causes: []string{cause.CannotFollow},
