@@ -39,9 +39,9 @@ type Settings struct {
 	// instead. Replaying received WAL counts as progress. Default 60 s or StoreLimit, whichever is
 	// longer.
 	PromoteLimit time.Duration
-	// RestartLimit is how long a crashed primary may take to restart in place before another member
-	// is promoted. The value -1ns fails over as soon as the crash is detected. Unless a value is set,
-	// PostgreSQL is not restarted if a failover loses nothing and is at least a second faster. Default 10 s.
+	// RestartLimit is how long a crashed primary may take to restart in place before another member is
+	// promoted. The value -1ns fails over as soon as the crash is detected. Unless a value is set, the server
+	// is not restarted if a failover loses nothing and is at least a second faster. Default 10 s.
 	//
 	// In Go, use [AtOnce] for that value.
 	RestartLimit time.Duration
@@ -55,34 +55,36 @@ type Settings struct {
 	// its data is rewound or copied. Default 15 s.
 	RejoinAfter time.Duration
 
-	// ParentSettle is how long a preferred upstream must be healthy before a cascade standby
-	// switches to it. A cascade standby prefers the member named in its parent tag, and prefers a
-	// standby to the primary. If the current upstream is lost, the switch is immediate. If the
-	// current upstream is unavailable but may recover, the cascade standby waits for this time or
-	// RejoinAfter/4, whichever is shorter. Default 10 s.
+	// ParentSettle is how long a preferred upstream must be healthy before a cascade standby switches to it.
+	// Default 10 s.
+	//
+	// A cascade standby prefers the member named in its parent tag, and prefers a standby to the primary. If
+	// the current upstream is lost, the switch is immediate. If the current upstream is unavailable but may
+	// recover, the cascade standby waits for this time or RejoinAfter/4, whichever is shorter.
 	ParentSettle time.Duration
-	// CascadeWaits makes cascade standbys wait, instead of streaming from the primary, when no
-	// standby can be their upstream. A cascade standby whose upstream is promoted keeps streaming
-	// from it until a standby is available. Rewinds and copies always use the primary. Default
-	// false.
+	// CascadeWaits makes cascade standbys wait, instead of streaming from the primary, when no standby can be
+	// their upstream. Rewinds and copies always use the primary. Default false.
+	//
+	// A cascade standby whose upstream is promoted keeps streaming from it until a standby is available.
 	CascadeWaits bool
 
 	// SuspectAfter is how long a standby waits for a message from the primary's server before
 	// suspecting a failure. It applies in quorum mode. Default 1 s.
 	SuspectAfter time.Duration
 
-	// AskPrimary makes a standby in quorum mode also probe the primary with a query after half of
-	// SuspectAfter without contact. The standby suspects the primary only if that probe also goes
-	// unanswered for SuspectAfter. If the primary answers but sends no WAL, the standby suspects it
-	// after an additional HangLimit. The probe does not delay failover when the server or its host
-	// is down. Default false.
+	// AskPrimary makes a standby in quorum mode suspect a silent primary only if a query also goes unanswered
+	// for SuspectAfter. A primary that answers but sends no WAL gets an additional HangLimit. Default false.
+	//
+	// The query is sent after half of SuspectAfter without contact. It does not delay failover when the server
+	// or its host is down.
 	//
 	// The engine must implement [PeerAsker].
 	AskPrimary bool
 
-	// FailSafe lets a primary in lease mode keep accepting writes during a store outage, as long as
-	// every other member agrees not to be promoted. The primary stops if any member is unreachable
-	// or its manager is down; see docs/start/fail-safe.md. It is not allowed in quorum mode. Default false.
+	// FailSafe lets a primary in lease mode keep accepting writes during a store outage, as long as every other
+	// member agrees not to be promoted; see docs/start/fail-safe.md. Default false.
+	//
+	// The primary stops if any member is unreachable or its manager is down. It is not allowed in quorum mode.
 	FailSafe bool
 
 	// Arbitration selects the mechanism that decides which member accepts writes: the leader lock
@@ -103,12 +105,12 @@ type Settings struct {
 	// most this far behind the primary's last known position. A synchronous standby that stays further
 	// behind is removed from the synchronous set, provided that enough others keep up. Default 16 MiB.
 	MaxLag Bytes
-	// MaxLagTime is the maximum time by which a member may lag and still be promoted with
-	// asynchronous replication. The primary reports its WAL position once per Heartbeat. The lag is
-	// the time between the moment the member last reached the reported position and the primary's
-	// final report. The writes lost in a failover can therefore span this limit plus one Heartbeat
-	// and the store's latency. A lagging member is never promoted if its manager started after the
-	// primary failed. 0 means no limit. Default 0.
+	// MaxLagTime is the maximum time by which a member may lag and still be promoted with asynchronous
+	// replication. The lost writes can span this limit plus one Heartbeat and the store's latency. A lagging
+	// member is never promoted if its manager started after the primary failed. 0 means no limit. Default 0.
+	//
+	// The primary reports its WAL position once per Heartbeat. The lag is the time between the moment the
+	// member last reached the reported position and the primary's final report.
 	MaxLagTime time.Duration
 	// FailBack controls whether members tagged Preferred get the primary role back. Default never.
 	FailBack FailBack
@@ -125,13 +127,11 @@ type Settings struct {
 	// PromoteCoolDown is the period after a failed promotion during which that member is promoted
 	// only as a last resort. Default 2 min.
 	PromoteCoolDown time.Duration
-	// CrashCoolDown is the period after repeated crashes during which a member is promoted only as
-	// a last resort. Two crashes within FailoverWindow start the period. A crash counts only if the
-	// server was the primary and failed to restart in place. Default 10 min.
+	// CrashCoolDown is how long a member is promoted only as a last resort after it has twice crashed as the
+	// primary within FailoverWindow, and failed to restart in place. Default 10 min.
 	CrashCoolDown time.Duration
-	// HangCoolDown is the period after repeated hangs during which a member is promoted only as a
-	// last resort. Two hangs within FailoverWindow start the period. A hang counts only if the
-	// server was the primary. Default 10 min.
+	// HangCoolDown is how long a member is promoted only as a last resort after it has twice hung as the
+	// primary within FailoverWindow. Default 10 min.
 	HangCoolDown time.Duration
 	// Approve makes each automatic failover wait for an operator's approval (gausskit approve).
 	// No approval is needed when an operator requests the role change, or when the last primary

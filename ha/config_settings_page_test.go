@@ -10,6 +10,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -25,7 +26,7 @@ import (
 
 // TestManualListsEachSetting keeps docs/reference/cluster-settings.md in step with the code. Names and defaults
 // come from the Settings type. Ranges and rules are found by calling Validate. The descriptions
-// come from the field comments.
+// come from the field comments. The -update flag rewrites the page.
 func TestManualListsEachSetting(t *testing.T) {
 	const page = "../docs/reference/cluster-settings.md"
 	comments := fieldComments(t)
@@ -40,7 +41,7 @@ func TestManualListsEachSetting(t *testing.T) {
 	}
 	keys := yamlKeys(fields)
 	goldenBlock(t, page, "settings", keys(list.String()))
-	goldenBlock(t, page, "rules", keys("- "+strings.Join(settingRules(fields), "\n- ")+"\n"))
+	goldenBlock(t, page, "rules", keys("- "+strings.Join(groupByArbitration(settingRules(fields)), "\n- ")+"\n"))
 	goldenBlock(t, page, "profiles", keys(profileTable()))
 
 	readme, err := os.ReadFile("../README.md")
@@ -263,6 +264,24 @@ func settingRules(fields []settingLeaf) []string {
 		}
 	}
 	return rules
+}
+
+// groupByArbitration merges the rules about each kind of arbitration into one. Validate's errors give the reasons.
+func groupByArbitration(rules []string) []string {
+	pattern := regexp.MustCompile("^(.+): not allowed with (`Arbitration` [a-z ]+)")
+	excluded := map[string][]string{}
+	var grouped []string
+	for _, rule := range rules {
+		if m := pattern.FindStringSubmatch(rule); m != nil {
+			excluded[m[2]] = append(excluded[m[2]], m[1])
+		} else {
+			grouped = append(grouped, rule)
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(excluded)) {
+		grouped = append(grouped, kind+": excludes "+strings.Join(excluded[kind], ", "))
+	}
+	return grouped
 }
 
 // profileTable shows how long writes can be blocked with the defaults and with each profile.

@@ -21,15 +21,14 @@ import (
 type Config struct {
 	// Cluster is the name of the cluster. It must be the same on all members. Required.
 	Cluster string `json:"cluster" yaml:"cluster"`
-	// Name is the name of this member. It must be unique in the cluster. Required, unless the
-	// environment variable GAUSSKIT_NAME is set.
+	// Name is the unique name of this member. Required, unless $GAUSSKIT_NAME is set.
 	Name ha.MemberID `json:"name" yaml:"name"`
-	// Address is the host:port at which other members and clients connect to this member's database
-	// server. openGauss requires an IP address. Required, unless the environment variable
-	// GAUSSKIT_ADDRESS is set.
+	// Address is the host:port at which members and clients reach this server. openGauss requires an IP
+	// address. Required, unless $GAUSSKIT_ADDRESS is set.
 	Address string `json:"address" yaml:"address"`
-	// DataDir is the absolute path of the server's data directory. If it does not exist, the first
-	// member creates a new database there and the other members copy it. Required.
+	// DataDir is the absolute path of the server's data directory. Required.
+	//
+	// If it does not exist, the first member creates a new database there and the other members copy it.
 	DataDir string `json:"dataDir" yaml:"dataDir"`
 	// Engine is the type of database server. Default postgresql.
 	Engine EngineKind `json:"engine,omitzero" yaml:"engine,omitempty"`
@@ -55,24 +54,25 @@ type Config struct {
 	// Tags control whether this member can be promoted and whether it confirms commits.
 	Tags ha.Tags `json:"tags,omitzero" yaml:"tags,omitempty"`
 
-	// Settings are the initial settings of a new cluster; see docs/reference/cluster-settings.md. Once the cluster
-	// exists, the settings in the store apply. Change those with `gausskit edit-config`.
+	// Settings are the initial settings of a new cluster; see docs/reference/cluster-settings.md. Once the
+	// cluster exists, the settings in the store apply. Change those with `gausskit edit-config`.
 	Settings ha.Settings `json:"settings,omitzero" yaml:"settings,omitempty"`
 	// Setup lists the roles, databases and other objects to create in a new database.
 	Setup Setup `json:"setup,omitzero" yaml:"setup,omitempty"`
 	// StandbyOf creates a new cluster as a standby of another cluster.
 	StandbyOf *ha.Source `json:"standbyOf,omitempty" yaml:"standbyOf,omitempty"`
 
-	// Partner is the cluster at another site that replicates from this one, or that this one
-	// replicates from. When it is set, the HTTP API reports the state of both sites and what a
-	// failover would lose.
+	// Partner is the cluster at the other site; see docs/operate/second-site.md.
+	//
+	// It replicates from this one, or this one replicates from it. When it is set, the HTTP API reports the
+	// state of both sites and what a failover would lose.
 	Partner *Partner `json:"partner,omitempty" yaml:"partner,omitempty"`
 
 	// BackupRepository makes the members archive WAL, and take, verify and expire backups; see docs/operate/backup.md.
 	// It replaces backup.run, backupSchedule and the archive parameters.
 	BackupRepository BackupRepository `json:"backupRepository,omitzero" yaml:"backupRepository,omitempty"`
-	// Backup is the program that `gausskit backup` runs as the server's user; see docs/operate/backup-tools.md. It
-	// times out after 24 h by default.
+	// Backup is the program that `gausskit backup` runs as the server's user; see docs/operate/backup-tools.md.
+	// Default limit: 24 h.
 	Backup Program `json:"backup,omitzero" yaml:"backup,omitempty"`
 	// BackupSchedule is when the primary runs the backup program: a cron expression of five fields in UTC,
 	// or an interval such as "@every 6h". Default: no scheduled backups.
@@ -97,9 +97,8 @@ type Config struct {
 	// changes. Under `gausskit member --supervise`, it also restarts the manager if a change needs that.
 	// Default false.
 	Watch bool `json:"watch,omitempty" yaml:"watch,omitempty"`
-	// StopLimit is the timeout for a graceful shutdown of the member, which includes handing over
-	// to another member and stopping the server. When it expires, the server is stopped
-	// immediately. It is unrelated to settings.stopLimit. Default 1 min.
+	// StopLimit is the timeout for a graceful shutdown of the member, including the handover. When it expires,
+	// the server is stopped immediately. It is unrelated to settings.stopLimit. Default 1 min.
 	StopLimit ha.Duration `json:"stopLimit,omitempty" yaml:"stopLimit,omitempty"`
 	// DrainTimeout is how long open transactions on this member may take before a planned change, while
 	// proxies and Go clients hold new ones. At most 20 s. Default 2 s.
@@ -159,22 +158,22 @@ type Store struct {
 	Endpoints []string `json:"endpoints,omitempty" yaml:"endpoints,omitempty"`
 	// Embedded runs the store inside the members; see docs/deploy/store.md#the-embedded-store.
 	Embedded *Embedded `json:"embedded,omitempty" yaml:"embedded,omitempty"`
-	// Prefix is the prefix of all keys in etcd. Different prefixes let independent installations
-	// share one etcd. Default /gausskit.
+	// Prefix is the prefix of all keys in etcd. Default /gausskit.
+	//
+	// Different prefixes let independent installations share one etcd.
 	Prefix string `json:"prefix,omitempty" yaml:"prefix,omitempty"`
 	// User is the user name for etcd authentication.
 	User string `json:"user,omitempty" yaml:"user,omitempty"`
 	// Password is the password of the etcd user.
 	Password Secret `json:"password,omitzero" yaml:"password,omitempty"`
-	// TLS configures the certificates for connections to etcd. It applies to https addresses.
+	// TLS configures the certificates for https endpoints.
 	TLS TLS `json:"tls,omitzero" yaml:"tls,omitempty"`
 }
 
 // Embedded configures the store that the members run themselves.
 type Embedded struct {
-	// Peers are all members and witnesses, as NAME=HOST or NAME=HOST:PORT. Each uses three
-	// consecutive ports, starting at PORT, or at 7379 if PORT is omitted. Default: this member on
-	// 127.0.0.1.
+	// Peers are all members and witnesses, as NAME=HOST or NAME=HOST:PORT. Each uses three consecutive ports,
+	// by default from 7379. Default: this member on 127.0.0.1.
 	Peers []string `json:"peers,omitempty" yaml:"peers,omitempty"`
 	// Secret is the shared secret from which the store's certificates are derived, unless tls is set.
 	// It must have at least 16 characters. Default: the value of replication.password.
@@ -199,14 +198,11 @@ type Partner struct {
 	// Store is the etcd of the partner cluster. It has the keys of store, except embedded.dir, embedded.listen and
 	// embedded.electionTimeout. Default: the store of this cluster.
 	Store *Store `json:"store,omitempty" yaml:"store,omitempty"`
-	// RPO is the recovery point objective. An alarm is raised when a failover would lose writes
-	// older than this.
+	// RPO raises an alarm when a site failover would lose writes older than this.
 	RPO ha.Duration `json:"rpo,omitempty" yaml:"rpo,omitempty"`
-	// RPOBytes is the recovery point objective in bytes. An alarm is raised when a failover would
-	// lose more WAL than this.
+	// RPOBytes raises an alarm when a site failover would lose more WAL than this.
 	RPOBytes ha.Bytes `json:"rpoBytes,omitempty" yaml:"rpoBytes,omitempty"`
-	// RTO is the recovery time objective. An alarm is raised when the standby site needs longer
-	// than this to replay the WAL it has received.
+	// RTO raises an alarm when the standby site needs longer than this to replay its received WAL.
 	RTO ha.Duration `json:"rto,omitempty" yaml:"rto,omitempty"`
 }
 
@@ -242,11 +238,10 @@ type Replication struct {
 	// password: verify-ca or verify-full. The member presents sslcert and sslkey from params. PostgreSQL only.
 	// Default: no certificate is required.
 	ClientCert string `json:"clientCert,omitempty" yaml:"clientCert,omitempty"`
-	// Peers are the other members of the cluster. openGauss requires this list; PostgreSQL does not
-	// use it.
+	// Peers are the other members. Only openGauss uses and requires them.
 	Peers []Peer `json:"peers,omitempty" yaml:"peers,omitempty"`
-	// OtherCluster is the list of servers (IP:port) of a cluster that replicates from this one, or
-	// that this one replicates from. openGauss only. Default: the addresses in standbyOf.
+	// OtherCluster is the list of the other site's servers (IP:port), in either direction of replication.
+	// openGauss only. Default: the addresses in standbyOf.
 	OtherCluster []string `json:"otherCluster,omitempty" yaml:"otherCluster,omitempty"`
 }
 
@@ -262,17 +257,21 @@ type Peer struct {
 type Server struct {
 	// Listen is the value of listen_addresses. Default: the host of address, and for a new openGauss member also 127.0.0.1 if the port is free there.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
-	// Parameters are server parameters for this member, such as shared_buffers. They override the
-	// cluster's parameters; see docs/operate/parameters.md. A reload applies them to the running server.
+	// Parameters are server parameters for this member, which override the cluster's; see
+	// docs/operate/parameters.md.
+	//
+	// A reload applies them to the running server.
 	Parameters map[string]string `json:"parameters,omitempty" yaml:"parameters,omitempty"`
 	// Access is the list of pg_hba.conf rules for clients, such as "hostssl orders app 10.0.0.0/8
-	// scram-sha-256". They come before the cluster's rules. A reload applies them to new sessions.
+	// scram-sha-256". They come before the cluster's rules.
+	//
+	// A reload applies them to new sessions.
 	Access []string `json:"access,omitempty" yaml:"access,omitempty"`
 	// AllowFromCluster is the list of restricted parameters and authentication methods, such as
 	// archive_command and trust, that `gausskit edit-config` may set on this member. Default: none.
 	AllowFromCluster []string `json:"allowFromCluster,omitempty" yaml:"allowFromCluster,omitempty"`
-	// OSUser is the operating system user that runs the server when the manager runs as root.
-	// Default postgres; omm with openGauss.
+	// OSUser is the operating system user that runs the server when the manager runs as root. Default:
+	// postgres, or omm with openGauss.
 	OSUser string `json:"osUser,omitempty" yaml:"osUser,omitempty"`
 	// Env is a set of environment variables for the server, its archive commands, and the backup and
 	// restore programs. A value is a text, {file: PATH} or {env: NAME}. A change needs a restart of the
@@ -301,12 +300,14 @@ type Server struct {
 	// cache, at most this much per second. With PostgreSQL, every member needs pg_prewarm in
 	// shared_preload_libraries. Default: nothing is loaded.
 	PrewarmRate ha.Bytes `json:"prewarmRate,omitempty" yaml:"prewarmRate,omitempty"`
-	// Copy is the program that fills a new member's data directory, such as [pgbackrest, restore]. If it
-	// fails, pg_basebackup or gs_ctl build is used. Such a member creates no new database; see setup.create.
-	// It times out after 24 h by default.
+	// Copy fills a new member's data directory, for example with [pgbackrest, restore]. If it fails,
+	// pg_basebackup or gs_ctl build is used. See also setup.create. Default limit: 24 h.
+	//
+	// Such a member creates no new database. WAL that is newer than the backup is streamed, or fetched by
+	// restore_command.
 	Copy Program `json:"copy,omitzero" yaml:"copy,omitempty"`
-	// AfterCopy is a program that corrects the upstream's configuration files after each copy or rewind. If it
-	// fails, the data is copied again. It times out after 24 h by default.
+	// AfterCopy corrects the upstream's configuration files after each copy or rewind. If it fails, the data is
+	// copied again. Default limit: 24 h.
 	AfterCopy Program `json:"afterCopy,omitzero" yaml:"afterCopy,omitempty"`
 	// SavedWAL configures how a member saves WAL that a rewind or a new copy of the database would
 	// discard.
@@ -326,17 +327,16 @@ type Storage struct {
 	DSSHome string `json:"dssHome,omitempty" yaml:"dssHome,omitempty"`
 	// PlainFiles states that the volumes are plain files, which cannot fence a host. Default false.
 	PlainFiles bool `json:"plainFiles,omitempty" yaml:"plainFiles,omitempty"`
-	// Fence is a program that powers off another member's host when the storage cannot fence it. It
-	// must exit with 0 only if that host is off. Its timeout is 10 s by default, and is capped at
-	// settings.switchoverLimit.
+	// Fence powers off another member's host when the storage cannot fence it. It must exit with 0 only if that
+	// host is off. settings.switchoverLimit caps its timeout. Default limit: 10 s.
 	Fence Program `json:"fence,omitzero" yaml:"fence,omitempty"`
 }
 
 // SavedWAL configures the saving of WAL that this member has but a new primary lacks: where it is
 // stored, and how much is kept.
 type SavedWAL struct {
-	// Dir is the directory for saved WAL, outside dataDir. Two clusters must not share it.
-	// Default: saved-wal in server.runDir.
+	// Dir is the directory for WAL that a rewind or copy would discard, outside dataDir. Two clusters must not
+	// share it. Default: saved-wal in server.runDir.
 	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`
 	// MaxSize is the maximum amount of WAL that is saved before one rewind or copy. Default 1 GiB.
 	MaxSize ha.Bytes `json:"maxSize,omitempty" yaml:"maxSize,omitempty"`
@@ -365,8 +365,10 @@ type Setup struct {
 	Roles []Role `json:"roles,omitempty" yaml:"roles,omitempty"`
 	// Databases are the databases to create, after the roles.
 	Databases []Database `json:"databases,omitempty" yaml:"databases,omitempty"`
-	// Program is a program to run last, such as a script that creates tables. PGHOST, PGPORT,
-	// PGUSER and PGDATABASE are set for it. With openGauss, it runs as server.osUser. It times out after 10 min by default.
+	// Program runs last, for example to create tables. With openGauss, it runs as server.osUser. Default limit:
+	// 10 min.
+	//
+	// PGHOST, PGPORT, PGUSER and PGDATABASE are set for it.
 	Program Program `json:"program,omitzero" yaml:"program,omitempty"`
 }
 
@@ -374,8 +376,9 @@ type Setup struct {
 type Role struct {
 	// Name is the name of the role. It is case-sensitive. Required.
 	Name string `json:"name" yaml:"name"`
-	// Password is the password of the role. A role without one can log in only where pg_hba.conf
-	// does not require a password.
+	// Password is the password of the role.
+	//
+	// A role without one can log in only where pg_hba.conf does not require a password.
 	Password Secret `json:"password,omitzero" yaml:"password,omitempty"`
 	// Options are CREATE ROLE options: login, superuser, createdb, createrole, replication,
 	// bypassrls and inherit, each optionally prefixed with "no". In openGauss, superuser means
@@ -411,18 +414,16 @@ type Program struct {
 // Hooks are programs that can veto a role change, or are notified of one. Environment variables
 // describe the event.
 type Hooks struct {
-	// Promote is a program to run before this member is promoted. A nonzero exit code vetoes the
-	// promotion. It times out after 10 s by default.
+	// Promote runs before this member is promoted. A nonzero exit code vetoes the promotion.
+	// Default limit: 10 s.
 	Promote Program `json:"promote,omitzero" yaml:"promote,omitempty"`
-	// Switchover is a program to run on the primary before a switchover. A nonzero exit code vetoes
-	// the switchover. It times out after 10 s by default.
+	// Switchover runs on the primary before a switchover. A nonzero exit code vetoes it. Default limit: 10 s.
 	Switchover Program `json:"switchover,omitzero" yaml:"switchover,omitempty"`
-	// Changed is a program to run after this member has become primary or standby, or has stopped.
-	// Role changes do not wait for it, and only one instance runs at a time. It times out after 1
-	// min by default.
+	// Changed runs after this member has become primary or standby, or has stopped. Role changes do not wait
+	// for it, and only one instance runs at a time. Default limit: 1 min.
 	Changed Program `json:"changed,omitzero" yaml:"changed,omitempty"`
-	// Writes is a program to run when this member starts or stops passing the /primary check, and
-	// every second while it passes. It times out after 10 s by default.
+	// Writes runs when this member starts or stops passing the /primary check, and every second while it
+	// passes. Default limit: 10 s.
 	Writes Program `json:"writes,omitzero" yaml:"writes,omitempty"`
 }
 
@@ -482,8 +483,7 @@ type Log struct {
 	Level string `json:"level,omitempty" yaml:"level,omitempty"`
 	// Format is the log format: text or json. Default text.
 	Format string `json:"format,omitempty" yaml:"format,omitempty"`
-	// File is the file to append the log to. Default: standard error, which systemd sends to the
-	// journal.
+	// File is the file to append the log to. Default: standard error.
 	File string `json:"file,omitempty" yaml:"file,omitempty"`
 	// Server copies the database server's log to the manager's log. Default false.
 	Server bool `json:"server,omitempty" yaml:"server,omitempty"`

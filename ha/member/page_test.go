@@ -112,6 +112,8 @@ func TestManualMatchesTheMemberFile(t *testing.T) {
 		readComments(t, pattern, comments)
 	}
 	theDefault := regexp.MustCompile(`(?:^| )(?:Default:? ([^;]*?)|(Required))\.(?: |$)`)
+	// These sections need no row, because the rows of their keys say everything.
+	plainSections := []string{"replication", "server", "server.savedWal", "tags", "setup.roles[]", "setup.databases[]", "hooks", "http", "log", "disk"}
 	var table strings.Builder
 	table.WriteString("| key | value | default | meaning |\n|---|---|---|---|\n")
 	for _, k := range keysOf(reflect.TypeFor[member.Config](), "") {
@@ -121,6 +123,9 @@ func TestManualMatchesTheMemberFile(t *testing.T) {
 		said := comments[k.comment]
 		if said == "" {
 			t.Errorf("%s has no comment", k.comment)
+		}
+		if slices.Contains(plainSections, k.name) {
+			continue
 		}
 		standard := ""
 		if m := theDefault.FindStringSubmatch(said); m != nil {
