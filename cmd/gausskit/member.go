@@ -32,7 +32,7 @@ func (p *memberCommand) command() *cobra.Command {
 		Use:   "member",
 		Short: "Run a member: this host's database server and its manager",
 		Long: "Run a member of a cluster: create or copy its database, start its server, take part in elections, and serve health checks.\n\n" +
-			"  SIGTERM  hands over to another member, then stops the server; a second SIGTERM exits immediately\n" +
+			"  SIGTERM  hands over to another member, then stops the server; a second SIGTERM stops a primary immediately and exits\n" +
 			"  SIGUSR1  stops only the manager; the server keeps running, and the next manager adopts it\n" +
 			"  SIGHUP   reloads the configuration\n\n" +
 			"With --supervise, or as process 1 of a container, a supervisor starts the manager again after a crash or SIGUSR1.\n" +

@@ -23,7 +23,7 @@ import (
 
 // RunFile runs the member described by a configuration file as a service. It handles these signals:
 //
-//	SIGTERM, SIGINT  hand over and stop the server; a second signal exits immediately
+//	SIGTERM, SIGINT  hand over and stop the server; a second signal stops a primary immediately and exits
 //	SIGUSR1          exit, and leave the server running for the next manager
 //	SIGHUP           reload the file
 //
