@@ -5,25 +5,20 @@ package opengauss
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"sync/atomic"
 	"time"
-
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// assumptions holds the state for two checks: that the server accepts new sessions, and that
-// commits still wait for the synchronous set. An open session and a successful SetSync prove
-// neither.
+// assumptions holds the state for the check that commits still wait for the synchronous set. A successful SetSync
+// does not prove that.
 type assumptions struct {
 	written   atomic.Pointer[string] // synchronous_standby_names as last written; initially nil
 	effective atomic.Pointer[string] // copy of the field above, set once the server is known to use it
 	gap       engine.SyncGap
-	admission engine.Admission
 }
 
 func (a *assumptions) wrote(names string) {
@@ -39,13 +34,6 @@ func (mc *managedConfig) checkAssumptions(pid int, before *string, o *ha.Observa
 		return // the DCF group handles commit confirmation and failover itself
 	}
 	a, now := &mc.assumed, time.Now()
-	engine.MarkClosed(o, a.admission.Check(now, pid, mc.inBackground, func(ctx context.Context, _ bool) error {
-		conn, err := mc.own.connect(ctx, pgconn.ConnectConfig)
-		if err != nil {
-			return err
-		}
-		return conn.Close(ctx)
-	}))
 	o.Patience = mc.keep.patience()
 	written := a.written.Load()
 	if o.Role != ha.RolePrimary || written != before {

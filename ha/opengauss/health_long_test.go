@@ -83,6 +83,17 @@ func TestRealServerHealth(t *testing.T) {
 		t.Logf("the commit is %q", o.WaitingCommit)
 	})
 
+	t.Run("audited logins", func(t *testing.T) {
+		const logins = "SELECT count(*) FROM pg_query_audit(now() - interval '15 seconds', now()) WHERE type = 'login_success' AND client_conninfo LIKE 'gausskit%'"
+		began := time.Now()
+		m.awaitObservation(t, "several checks of logins", func(ha.Observation) bool { return time.Since(began) > 16*time.Second })
+		rows, err := m.queryIn(ctx, "postgres", logins)
+		noError(t, err)
+		if count := rows[0][0]; count != "0" && count != "1" {
+			t.Errorf("the engine has logged in %s times in 15 seconds, want at most once", count)
+		}
+	})
+
 	t.Run("hung logins", func(t *testing.T) {
 		socket := filepath.Join(filepath.Dir(m.engine.LogFile()), fmt.Sprint(".s.PGSQL.", m.cfg.Port+1))
 		noError(t, os.Rename(socket, socket+".old"))
