@@ -19,6 +19,7 @@ type assumptions struct {
 	written   atomic.Pointer[string] // synchronous_standby_names as last written; initially nil
 	effective atomic.Pointer[string] // copy of the field above, set once the server is known to use it
 	gap       engine.SyncGap
+	overrides commitOverrides
 }
 
 func (a *assumptions) wrote(names string) {
@@ -30,10 +31,14 @@ func (a *assumptions) wrote(names string) {
 // checkAssumptions completes the observation of a server that answers. The before argument is the
 // value that assumptions.written had before the server was queried.
 func (mc *managedConfig) checkAssumptions(pid int, before *string, o *ha.Observation) {
-	if mc.cfg.DCF {
-		return // the DCF group handles commit confirmation and failover itself
+	a := &mc.assumed
+	if !o.Writable {
+		a.overrides.forget() // only a primary refreshes them
 	}
-	a, now := &mc.assumed, time.Now()
+	if mc.cfg.DCF { // the group confirms commits and elects its leader itself, so there is no gap to record
+		o.Warnings = o.Warnings.With(ha.AlarmUnconfirmedCommits, a.overrides.cause())
+		return
+	}
 	o.Patience = mc.keep.patience()
 	written := a.written.Load()
 	if o.Role != ha.RolePrimary || written != before {
@@ -50,7 +55,10 @@ func (mc *managedConfig) checkAssumptions(pid int, before *string, o *ha.Observa
 	case want.K > 0 && a.effective.Load() == written:
 		cause = cmp.Or(o.Problem, "synchronous_standby_names was changed to "+o.Sync.String())
 	}
-	a.gap.Observe(now, pid, cause, o, mc.log)
+	if o.Sync.K > 0 {
+		a.gap.Suspect(a.overrides.cause()) // last, because it is often accepted and must not hide the other causes
+	}
+	a.gap.Observe(time.Now(), pid, cause, o, mc.log)
 }
 
 // nameClash returns a message if two different hosts confirm commits under the same synchronous

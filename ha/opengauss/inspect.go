@@ -69,6 +69,7 @@ func (mo *monitor) inspect(ctx context.Context, primary bool, end ha.LSN) (found
 		found.Warnings = found.Warnings.With(ha.AlarmWALRetention, text)
 	}
 	if primary {
+		mo.managed.assumed.overrides.refresh(ctx, mo.watch, mo.cfg.DCF)
 		found.LongTransactions, _ = describeTransactions(ctx, mo.watch.probeQuery, ha.DefaultDrainTimeout) // only plans show them
 	}
 	if mo.other.managed.Load() {

@@ -181,7 +181,8 @@ func (mo *monitor) observePrimary(ctx context.Context, o *ha.Observation) (err e
 	if err != nil || o.Role == ha.RoleNormal { // commits on a normal server never wait
 		return err
 	}
-	o.Sync, err = syncInForce(values[0], values[1], values[2], values[3])
+	level := mo.managed.assumed.overrides.serverLevel(ctx, mo.watch, values[2])
+	o.Sync, err = syncInForce(values[0], values[1], level, values[3])
 	if err != nil {
 		o.Problem = err.Error()
 		o.ProblemCode = cause.SettingUnreadable
@@ -228,7 +229,7 @@ func syncInForce(names, mostAvailable, commit, stream string) (ha.SyncSet, error
 	if mostAvailable == "on" {
 		return ha.SyncSet{}, errors.New("most_available_sync is on: commits do not wait for disconnected standbys")
 	}
-	if commit != "on" && commit != "remote_apply" && commit != "true" {
+	if !commitWaits(commit, false) {
 		return ha.SyncSet{}, fmt.Errorf("synchronous_commit is %s: commits do not wait until a standby has flushed them", commit)
 	}
 	return set, nil

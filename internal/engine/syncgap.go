@@ -44,10 +44,11 @@ const (
 )
 
 // Suspect makes the next observation record a gap in synchronous replication, with the given cause.
+// Of several causes, the first that is not empty is reported.
 func (g *SyncGap) Suspect(cause string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.reported = cause
+	g.reported = cmp.Or(g.reported, cause)
 }
 
 // Observe updates the gap state from an observation of the primary, and adds the result to that

@@ -20,6 +20,7 @@ func TestEverydayCommands(t *testing.T) {
 		l.inspect()
 		l.pauseAndCancel()
 		l.maintainAStandby()
+		l.weakenCommits()
 		l.stopAndStart()
 		l.replaceHost(l.approveFailover())
 	})
@@ -68,6 +69,22 @@ func (l *lab) maintainAStandby() {
 	l.Start(h)
 	l.healthy(l.Hosts...)
 	l.CheckTables()
+}
+
+// weakenCommits lets commits in the database postgres skip the standbys. After the switchover, the managers' own sessions
+// have that setting too.
+func (l *lab) weakenCommits() {
+	primary := l.awaitFullRedundancy()
+	next := l.Others(primary)[0]
+	l.onSocket(primary, "ALTER DATABASE postgres SET synchronous_commit = 'LOCAL'")
+	l.AwaitOutput(primary, 0, `"lossReason": "unconfirmed-commits"`, "status", "-o", "json")
+	l.Restart(next)
+	l.AwaitOutput(primary, 0, "", "switchover", next.Name, "-y")
+	l.verify("a switchover with a weak synchronous_commit")
+	l.AwaitOutput(next, 0, "does not wait for standbys for database postgres", "status", "-o", "json")
+	l.onSocket(next, "ALTER DATABASE postgres RESET synchronous_commit")
+	l.healthy(l.Hosts...)
+	l.AwaitOutput(next, 0, `"lossless": true`, "status", "-o", "json")
 }
 
 // stopAndStart follows docs/operate/stop-start.md, with a power failure in between.

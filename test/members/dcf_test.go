@@ -100,6 +100,7 @@ func TestRealDCFMemberFile(t *testing.T) {
 	s.awaitPending(0)
 
 	s.checkLogicalSlot(leader)
+	s.checkAsynchronousRole(leader)
 	s.failTestWrites(leader)
 	w.Verify("failed test writes")
 	leader = s.wholeGroup()

@@ -59,6 +59,15 @@ func (s *site) checkLogicalSlot(leader *host) {
 	s.Expect(leader, 0, "", "sql", "SELECT pg_drop_replication_slot('feed')")
 }
 
+// checkAsynchronousRole checks the alarm for a role whose commits do not wait for the group.
+func (s *site) checkAsynchronousRole(leader *host) {
+	raised := alarmSays("role app")
+	s.Expect(leader, 0, "", "sql", "ALTER ROLE app SET synchronous_commit = off")
+	s.AwaitStatus(s.admin, "the alarm for the role", raised)
+	s.Expect(leader, 0, "", "sql", "ALTER ROLE app RESET synchronous_commit")
+	s.AwaitStatus(s.admin, "the end of that alarm", func(status ha.ClusterStatus) bool { return !raised(status) })
+}
+
 // failTestWrites keeps the leader of a DCF group from writing temporary files until it has handed over.
 func (s *site) failTestWrites(leader *host) {
 	s.awaitMember(leader, "a successful test write", func(s ha.MemberStatus) bool { return s.Health.Probes == "write=healthy" })
