@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // The methods in this file each cause an alarm for TestManualAsPrinted, and follow the manual until it ends.
@@ -29,10 +31,12 @@ func (r *reader) lookUp(h *host, code string) {
 // fillDisk lets a forgotten slot retain WAL, and shrinks the primary's volume until an eighth of it is free.
 func (r *reader) fillDisk() {
 	primary := r.awaitFullRedundancy()
-	r.enter(primary, "gausskit edit-config --yes -p max_wal_size=64MB")
-	r.query("SELECT pg_create_physical_replication_slot('forgotten', true)")
+	limit := "gausskit edit-config --yes -p " + fixture.ForEngine(r.Engine, "max_wal_size=", "checkpoint_segments=")
+	r.enter(primary, limit+fixture.ForEngine(r.Engine, "64MB", "1"))
+	r.query(fixture.ForEngine(r.Engine, "SELECT pg_create_physical_replication_slot('forgotten', true)",
+		"SELECT pg_create_logical_replication_slot('forgotten', 'mppdb_decoding')")) // a new physical slot retains nothing there
 	for range 6 {
-		r.query("SELECT txid_current(), pg_switch_wal()")
+		r.query("SELECT txid_current(), pg_switch_" + r.Engine.WAL() + "()")
 	}
 	r.enter(primary, "mount -o remount,size=$(( $(df -k --output=used /var/lib/gausskit | tail -n 1) * 8 / 7 ))k /var/lib/gausskit")
 	r.lookUp(primary, "disk-low")
@@ -41,7 +45,7 @@ func (r *reader) fillDisk() {
 	r.lookUp(primary, "slot-retention")
 	r.values["NAME"] = "forgotten"
 	r.query(r.fill(r.find("SELECT pg_drop_replication_slot*")[0].command))
-	r.enter(primary, "gausskit edit-config --yes -p max_wal_size=")
+	r.enter(primary, limit)
 }
 
 func (r *reader) loseBackups() {
@@ -78,7 +82,12 @@ func (r *reader) losePrimaryInPause() (lost *host) {
 	r.query("ALTER ROLE app SET synchronous_commit = local")
 	r.AwaitOutput(h, 0, "[unconfirmed-commits", "status")
 	r.enter(h, "gausskit pause --yes --reason forgotten")
-	r.enter(lost, "kill -STOP $(gausskit sql 'SELECT pid FROM pg_stat_replication' -- -At)")
+	if r.IsOpenGauss() { // its WAL senders are threads
+		r.ip(lost, "rule add ipproto tcp sport 5433 blackhole")
+		defer r.ip(lost, "rule del ipproto tcp sport 5433 blackhole")
+	} else {
+		r.enter(lost, "kill -STOP $(gausskit sql 'SELECT pid FROM pg_stat_replication' -- -At)")
+	}
 	r.enter(lost, "gausskit sql -U app -d orders 'INSERT INTO items VALUES (45); COMMIT; INSERT INTO items VALUES (1234567)'")
 	r.PowerOff(lost)
 	r.lookUp(h, "no-primary")
@@ -99,6 +108,23 @@ func (r *reader) exportAndRejoin(held *host) {
 	r.wantIn(r.page, "(saved-wal.md#")
 	r.open("troubleshoot/saved-wal.md")
 	r.run(held, "gausskit history")
+	fixture.ForEngine(r.Engine, r.exportPostgres, r.exportOpenGauss)(held)
+
+	r.Boot(held)
+	r.AwaitOutput(h, 0, "[rejoin-held", "status")
+	r.values["reinit m1"] = "reinit " + held.Name
+	r.run(h, "gausskit reinit m1")
+}
+
+func (r *reader) exportOpenGauss(held *host) {
+	stop, export, _ := strings.Cut(r.example("troubleshoot/saved-wal.md", "gs_dump"), "\n")
+	r.perform(held, printed{command: stop})
+	r.enter(held, "setpriv --reuid omm --regid omm --init-groups sh -e <<'SCRIPT'\n"+export+"SCRIPT")
+	r.wantIn(r.ReadFile(held.Dir+"/lib/orders.sql"), " 1234567 ")
+	r.enter(held, "rm -r /var/lib/gausskit/export")
+}
+
+func (r *reader) exportPostgres(held *host) {
 	steps := r.find("systemctl stop*")
 	r.perform(held, steps[0])
 	r.asServerUser(held, steps[1:])
@@ -116,20 +142,15 @@ func (r *reader) exportAndRejoin(held *host) {
 	r.values["m1-20260302T021245Z-9f3c1a7e"] = filepath.Base(filepath.Dir(sets[0]))
 	r.values["--timeline 3 --start 0/60B4FA0"] = fmt.Sprintf("--timeline %d --start %s", set.Timeline, set.Fork)
 	r.wantIn(r.asServerUser(held, r.find("cd /var/lib/gausskit/data.run/*")), "desc: COMMIT")
-
-	r.Boot(held)
-	r.AwaitOutput(h, 0, "[rejoin-held", "status")
-	r.values["reinit m1"] = "reinit " + held.Name
-	r.run(h, "gausskit reinit m1")
 }
 
-// asServerUser runs commands in one shell of the user postgres. It ignores their exit codes, because pg_waldump
+// asServerUser runs commands in one shell of the server's user. It ignores their exit codes, because pg_waldump
 // always fails where the WAL ends.
 func (r *reader) asServerUser(h *host, steps []printed) string {
 	var script strings.Builder
 	for _, step := range steps {
 		script.WriteString(r.fill(step.command) + "\n")
 	}
-	output, _ := r.typeIn(h, "setpriv --reuid postgres --regid postgres --init-groups sh <<'END'\n"+script.String()+"END")
+	output, _ := r.typeIn(h, "setpriv --reuid "+r.Engine.User()+" --regid "+r.Engine.User()+" --init-groups sh <<'END'\n"+script.String()+"END")
 	return output
 }

@@ -19,36 +19,47 @@ import (
 
 // TestManualAsPrinted runs one cluster through the everyday tasks and five alarms, with the commands of the manual.
 // The output that the pages show must appear, apart from its numbers. With -v, it prints the output for new examples.
-func TestManualAsPrinted(t *testing.T) {
-	releases := findReleases(t)
-	fixture.Programs(t, "pgbackrest")
-	r := newReader(t, 4)
-	if r == nil {
-		return
-	}
-	r.releases = releases
-	t.Setenv("GAUSSKIT_DISK_ALARMS", "") // each host has a volume of its own
+func TestManualAsPrinted(t *testing.T) { fixture.EachEngine(t, newReader, (*reader).followManual) }
+
+// setUp starts three members, and returns the fourth host.
+func (r *reader) setUp() (spare *host) {
+	r.Setenv("GAUSSKIT_DISK_ALARMS", "") // each host has a volume of its own
 	for _, h := range r.Hosts {
-		r.mountVolume(h.Dir+"/lib", "postgres", volumeSize)
+		r.mountVolume(h.Dir+"/lib", r.Engine.User(), volumeSize)
 	}
 	all, spare := r.Hosts, r.Hosts[3]
 	r.Hosts = all[:3]
-	t.Cleanup(func() { r.PowerOff(all...) })
+	r.Cleanup(func() { r.PowerOff(all...) })
+	if r.IsOpenGauss() {
+		r.oldNew = []string{"/opt/opengauss", fixture.GaussHome(r)}
+		r.writeFiles("")
+		r.addKeys("server: {parameters: {wal_level: logical}}") // for fillDisk
+		r.start()
+		return spare
+	}
+	r.releases = findReleases(r.T)
+	fixture.Programs(r.T, "pgbackrest")
 	r.writeFiles(" --timing balanced")
-	r.addKeys("server: {programs: " + releases.older + "}")
+	r.addKeys("server: {programs: " + r.older + "}")
 	for _, h := range r.Hosts {
 		r.enter(h, r.example(firstPage, "--check"))
 	}
-	for _, task := range []struct {
+	return spare
+}
+
+func (r *reader) followManual() {
+	t, spare := r.T, r.setUp()
+	type task struct {
 		name string
 		run  func()
-	}{
+	}
+	for _, task := range []task{
 		{"connect", r.connect},
 		{"check health", r.checkHealth},
 		{"change parameters", r.changeParameters},
 		{"patch a host", r.patchHost},
 		{"restart and reinit", r.restartAndReinit},
-		{"upgrade", r.upgrade},
+		fixture.ForEngine(r.Engine, task{"upgrade", r.upgrade}, task{"connect with gsql", r.connectWithGsql}), // see TestUpgradeOpenGauss
 		{"disk-low", r.fillDisk},
 		{"back up", r.backUp},
 		{"restore to a time", r.restoreInPlace},
@@ -77,7 +88,16 @@ func (r *reader) connect() {
 	r.open(firstPage)
 	r.run(h, "gausskit status")
 	r.follow(h, "gausskit sql -U app*")
-	r.wantIn(r.run(h, "PGPASSWORD=*"), "42")
+	if !r.IsOpenGauss() {
+		r.wantIn(r.run(h, "PGPASSWORD=*"), "42")
+	}
+}
+
+func (r *reader) connectWithGsql() {
+	r.open("opengauss/setup.md")
+	environment := printed{command: "export GAUSSHOME=/opt/opengauss PATH=/opt/opengauss/bin:$PATH LD_LIBRARY_PATH=/opt/opengauss/lib"}
+	connect := printed{command: "echo 'SELECT 6 * 9;' | " + r.find("gsql -h*")[0].command}
+	r.wantIn(r.asServerUser(r.standby(), []printed{environment, connect}), "54 (1 row)")
 }
 
 func (r *reader) checkHealth() {
@@ -111,13 +131,18 @@ func (r *reader) changeParameters() {
 	r.run(h, "gausskit edit-config -p work_mem*")
 	r.run(h, "gausskit edit-config -p shared_buffers*")
 	r.wantIn(r.query("SELECT current_setting('work_mem'), current_setting('shared_buffers')"), "32MB|256MB")
-	const rules = "SELECT count(*) || ' rules' FROM pg_hba_file_rules WHERE address = '10.77.0.0' AND database = '{orders}'"
+	rules := "SELECT count(*) || ' rules' FROM pg_hba_file_rules WHERE address = '10.77.0.0' AND database = '{orders}'"
+	if r.IsOpenGauss() {
+		r.wantIn(r.page, "`sha256`")
+		r.values["scram-sha-256"] = "sha256"
+		rules = `SELECT count(*) || ' rules' FROM regexp_matches(pg_read_file('pg_hba.conf'), 'host\s+orders\s+app\s+10.77.0.0', 'g')`
+	}
 	r.run(h, "gausskit edit-config --add-rule*")
 	r.wantIn(r.query(rules), "1 rules")
 	r.run(h, "gausskit edit-config --remove-rule*")
 	r.wantIn(r.query(rules), "0 rules")
 	r.follow(h, "gausskit show-config --server")
-	r.wantIn(r.query("SHOW work_mem"), "4MB")
+	r.wantIn(r.query("SHOW work_mem"), fixture.ForEngine(r.Engine, "4MB", "64MB"))
 }
 
 func (r *reader) patchHost() {
@@ -162,23 +187,29 @@ func (r *reader) upgrade() {
 func (r *reader) backUp() {
 	first := r.Hosts[0]
 	r.open("operate/backup.md")
-	r.enter(first, "install -d -o postgres /mnt/backup")
+	r.enter(first, "install -d -o "+r.Engine.User()+" /mnt/backup")
 	r.addKeys(r.example("operate/backup.md", "location: /mnt/backup"))
 	r.Expect(first, 0, "", "backup", "list")
 	for _, h := range r.Hosts {
 		r.run(h, "systemctl reload*")
 	}
-	r.Until("three pending restarts", func() bool {
-		status, _ := r.Gausskit(first, "status", "-o", "json")
-		return strings.Count(status, `"pendingRestart": true`) == len(r.Hosts)
-	})
-	r.run(first, "gausskit restart --pending*")
+	if r.IsOpenGauss() {
+		r.wantIn(r.page, "`pg_switch_xlog()`")
+		r.values["pg_switch_wal"] = "pg_switch_xlog"
+	} else {
+		r.Until("three pending restarts", func() bool {
+			status, _ := r.Gausskit(first, "status", "-o", "json")
+			return strings.Count(status, `"pendingRestart": true`) == len(r.Hosts)
+		})
+		r.run(first, "gausskit restart --pending*")
+	}
 	r.AwaitOutput(first, 0, "\nverified", "status")
 	primary := r.awaitFullRedundancy()
 	r.run(primary, "gausskit backup")
-	r.query("CREATE TABLE after_backup ()") // the manual's verification replays a transaction
+	r.query("CREATE TABLE after_backup (n int)") // the manual's verification replays a transaction
 	r.run(primary, `gausskit sql "SELECT pg_create_restore_point*`)
-	r.AwaitOutput(primary, 0, "unarchived0", "sql", "SELECT 'unarchived' || count(*) FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'")
+	r.AwaitOutput(primary, 0, "unarchived0", "sql",
+		"SELECT 'unarchived' || count(*) FROM pg_ls_dir('pg_"+r.Engine.WAL()+"/archive_status') AS f (file) WHERE file LIKE '%.ready'")
 	r.values["s3://backups/production"] = "/mnt/backup"
 	r.run(first, "gausskit backup list")
 	r.run(r.standby(), "gausskit backup verify")
@@ -209,6 +240,13 @@ func (r *reader) exchangeMember(spare *host) {
 	old := r.Hosts
 	r.Hosts = append(r.Hosts, spare)
 	r.listPeers(spare)
+	if r.IsOpenGauss() {
+		for _, h := range old {
+			r.editKey(h, "replication", "peers", r.replicationPeers(h))
+			r.run(h, "systemctl restart*")
+			r.wholeAmong(old)
+		}
+	}
 	r.run(spare, "gausskit member --check")
 	r.run(spare, "systemctl enable*")
 	r.wholeAmong(r.Hosts)
@@ -223,18 +261,39 @@ func (r *reader) exchangeMember(spare *host) {
 	r.Hosts = r.Others(third)
 	for _, h := range r.Hosts {
 		r.listPeers(h)
+		if r.IsOpenGauss() {
+			r.run(h, "systemctl restart*")
+			r.replicating(r.Hosts...)
+		}
 	}
 }
 
-// listPeers sets store.embedded.peers of one member file to the lab's hosts.
+// listPeers sets the peers in one member file to the lab's hosts.
 func (r *reader) listPeers(h *host) {
 	var peers []string
 	for _, peer := range r.Hosts {
 		peers = append(peers, fmt.Sprintf("%s=%s", peer, peer.Addr))
 	}
+	r.editKey(h, "store.embedded", "peers", peers)
+	if r.IsOpenGauss() {
+		r.editKey(h, "replication", "peers", r.replicationPeers(h))
+	}
+}
+
+func (r *reader) replicationPeers(h *host) (peers any) {
+	r.Must(yaml.Load([]byte(fixture.Peers(r.Others(h))), &peers))
+	return peers
+}
+
+// editKey sets a key in an existing section of one member file.
+func (r *reader) editKey(h *host, section, key string, value any) {
 	var file map[string]any
 	r.Must(yaml.Load([]byte(r.ReadFile(h.File)), &file))
-	file["store"].(map[string]any)["embedded"].(map[string]any)["peers"] = peers
+	keys := file
+	for name := range strings.SplitSeq(section, ".") {
+		keys = keys[name].(map[string]any)
+	}
+	keys[key] = value
 	text, err := yaml.Dump(file)
 	r.Must(err)
 	r.WriteFile(h.File, string(text), 0o644)

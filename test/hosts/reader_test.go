@@ -74,14 +74,14 @@ type reader struct {
 	values map[string]string // replaces placeholders and example values, in commands and output
 }
 
-// newReader is like newNewcomerOf, with PostgreSQL.
-func newReader(t *testing.T, hosts int) *reader {
-	n := newNewcomerOf(t, hosts, fixture.PostgreSQL)
+// newReader is like newNewcomerOf, with a fourth host as a spare.
+func newReader(t *testing.T, e fixture.Engine) *reader {
+	n := newNewcomerOf(t, 4, e)
 	if n == nil {
 		return nil
 	}
 	n.Launch = func(h *host) *exec.Cmd { // a manager outlives the subtest that starts it
-		return h.Command(context.Background(), "setpriv", "--reuid", "postgres", "--regid", "postgres", "--init-groups", n.Program, "member", "-c", h.File)
+		return h.Command(context.Background(), "setpriv", "--reuid", e.User(), "--regid", e.User(), "--init-groups", n.Program, "member", "-c", h.File)
 	}
 	return &reader{newcomer: n, values: map[string]string{}}
 }
