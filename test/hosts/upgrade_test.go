@@ -74,7 +74,7 @@ func (l *lab) shell(script string, args ...string) string {
 
 func (l *lab) psql(h *host, statements string) string {
 	l.Helper()
-	return l.shell(`echo "$1" | psql -XqAt -v ON_ERROR_STOP=1 -h "$0" -U postgres orders`, h.Dir+"/data.run", statements)
+	return l.shell(`echo "$1" | psql -XqAt -v ON_ERROR_STOP=1 -h "$0" -U postgres orders`, h.Data+".run", statements)
 }
 
 // untidySection begins the server section of a member file for the untidy database.
