@@ -82,7 +82,7 @@ func TestPageHasTheCommands(t *testing.T) {
 			if c.GroupID != group.ID {
 				continue
 			}
-			if !c.HasSubCommands() {
+			if !c.HasSubCommands() || c.Name() == "backup" || c.Name() == "monitor" { // the other parents only group their commands
 				row(c)
 			}
 			for _, sub := range c.Commands() {
