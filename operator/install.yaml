@@ -2380,9 +2380,9 @@ spec:
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
       containers:
         - name: operator
-          image: "gausskit-operator:0.6.0"
+          image: "gausskit-operator:0.7.0"
           args:
-            - "-image=gausskit-operator:0.6.0"
+            - "-image=gausskit-operator:0.7.0"
             - "-namespace="
             - "-log-level=info"
           ports:

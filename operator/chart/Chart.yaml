@@ -5,7 +5,7 @@ apiVersion: v2
 name: gausskit
 description: Highly available PostgreSQL and openGauss clusters
 type: application
-version: 0.6.0
-appVersion: 0.6.0
+version: 0.7.0
+appVersion: 0.7.0
 kubeVersion: ">=1.30.0-0"
 home: https://github.com/gausskit/gausskit

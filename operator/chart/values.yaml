@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # The image built from operator/Containerfile. Changing it replaces every member's Pod, one at a time.
-image: gausskit-operator:0.6.0
+image: gausskit-operator:0.7.0
 # As [{name: NAME}]. The members' Pods use these names too, so each cluster's namespace needs the Secrets.
 imagePullSecrets: []
 

@@ -24,7 +24,7 @@ import (
 
 // The images of the tests. Without OLDPGBIN, PGBIN or GAUSSHOME, the tests that need one are skipped.
 const (
-	operatorImage  = "gausskit-operator:0.6.0" // the chart's default
+	operatorImage  = "gausskit-operator:0.7.0" // the chart's default
 	nextImage      = "gausskit-operator:next"
 	releasedImage  = "gausskit-operator:released"
 	postgresImage  = "postgres:installed"

@@ -57,9 +57,6 @@ func TestStoredDataOfTheNewestRelease(t *testing.T) {
 		if got, want := n.query("SELECT count(*) FROM steps"), fmt.Sprint(i+2); got != want {
 			t.Errorf("under %s, the table has %s rows, want %s", program, got, want)
 		}
-		if program == released { // a backup of 0.5.0 fails until the first checkpoint after a promotion
-			n.query("CHECKPOINT")
-		}
 		n.enter(n.awaitFullRedundancy(), "gausskit backup")
 		after := n.awaitBackups(len(before.Backups) + 1)
 		for _, old := range before.Backups {
