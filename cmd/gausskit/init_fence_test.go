@@ -30,3 +30,14 @@ func TestFenceFlagsBecomeTheSection(t *testing.T) {
 		}
 	}
 }
+
+func TestBundleOmitsTheOptionsThatAnAgentQuotes(t *testing.T) {
+	secrets, err := secretsOf(&member.Config{Fence: member.Fence{
+		Options: map[string]string{"community": "private-1"},
+		Hosts:   []member.FenceHost{{Member: "db-host-1", Options: map[string]string{"plug": "db-host-1", "password_script": "/bin/get private-2"}}},
+	}})
+	const want = "db-host-1: snmpget -c (omitted); (omitted)"
+	if got := secrets.Text("db-host-1: snmpget -c private-1; /bin/get private-2"); err != nil || got != want {
+		t.Errorf("the redacted text is %q, with the error %v; want %q", got, err, want)
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -52,7 +53,21 @@ func secretsOf(cfg *member.Config) (found redact.Secrets, denied error) {
 		}
 	}
 	walk(reflect.ValueOf(cfg))
-	return found, denied
+	return append(found, fenceOptions(&cfg.Fence)...), denied
+}
+
+// fenceOptions returns the values of the devices' options, which an agent's error can quote. It leaves out names and
+// addresses, because they also occur where they are not about a device.
+func fenceOptions(f *member.Fence) (values []string) {
+	names := []string{"ip", "ipaddr", "plug", "port", "username", "login"}
+	for _, h := range append([]member.FenceHost{{Options: f.Options}}, f.Hosts...) {
+		for name, value := range h.Options {
+			if !slices.Contains(names, name) {
+				values = append(values, value)
+			}
+		}
+	}
+	return values
 }
 
 // hostFiles returns the description of this host, and the ends of its logs.

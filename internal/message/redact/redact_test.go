@@ -34,14 +34,17 @@ func TestServerLog(t *testing.T) {
 		at + "LOG:  duration: 1 ms  statement: SELECT private",
 		at + "LOG:  private, from RAISE",
 		at + "WARNING:  could not charge private",
+		at + "FATAL:  card private was declined",
 		at + `FATAL:  password authentication failed for user "a" private "b"`,
 		at + `FATAL:  database "a" private "b`,
+		at + "FATAL:  could not create shared memory segment: Invalid argument",
 		at + `PANIC:  could not write to file "pg_wal/xlogtemp.7": No space left on device`,
 		"2027-01-02 03:04:06.000 6776.1 [unknown] 1400 private 0 dn_6001 00000  0 [BACKEND] LOG:  redo starts at 0/3000028",
 		"private, from archive_command",
 	}, "\n")
-	check(t, redact.Secrets{}.ServerLog(log), "03:04:05.678 UTC LOG:  database system is ready", "(omitted 7 lines, with 1 errors)",
-		"failed for user (omitted)\n", `"pg_wal/xlogtemp.7": No space left`, "03:04:06.000 LOG:  redo starts at 0/3000028")
+	check(t, redact.Secrets{}.ServerLog(log), "03:04:05.678 UTC LOG:  database system is ready", "(omitted 8 lines, with 2 errors)",
+		"failed for user (omitted)\n", "shared memory segment: Invalid",
+		`"pg_wal/xlogtemp.7": No space left`, "03:04:06.000 LOG:  redo starts at 0/3000028")
 }
 
 func TestOwnMessages(t *testing.T) {
@@ -59,6 +62,7 @@ func TestOwnMessages(t *testing.T) {
 func TestSettings(t *testing.T) {
 	got := redact.Secrets{}.JSON(`{"term": 12345678901234567890, "backup": {"run": ["/bin/backup", "private"]}, "restore": {"walCommand": "private"},
 		"replication": {"params": {"sslpassword": "private", "sslmode": "require"}}, "peers": ["m1=10.0.0.1"],
+		"fence": {"options": {"community": "private"}, "hosts": [{"member": "m1", "options": {"password_script": "/bin/get private"}}]},
 		"server": {"access": ["host all all all ldap ldapbindpasswd=\"a private\"", "host all all all md5"], "parameters": {"work_mem": "4MB",
 		"archive_command": "private", "app.jwt": "private", "log_line_prefix": "% private", "shared_preload_libraries": "a, b"}}}`)
 	check(t, got, "12345678901234567890", "/bin/backup", "require", "m1=10.0.0.1", "all ldap ", "all md5", "4MB", "a, b")

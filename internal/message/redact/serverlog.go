@@ -25,11 +25,26 @@ var (
 		`standby "`, `canceling (?:the )?wait for synchronous`, `out of (?:shared )?memory$`, `max_safe_fds = `, `wal(?:sender|receiver) thread `,
 		`could not (?:(?:open|read|write|write to|fsync|extend|remove) (?:file|block|directory)|bind|fork|(?:send|receive) data)`,
 	}, "|") + `)`)
+	// fatal matches the other messages about a server or a session that cannot start or continue. The severity is not
+	// enough, because the parameter exit_on_error turns each error of a statement into a fatal one.
+	fatal = regexp.MustCompile(`^(?:` + strings.Join([]string{ // read-only
+		`\w+ authentication failed for user `, `no pg_hba.conf entry `, `pg_hba.conf rejects `, `Invalid username/password`, `Forbid remote connection`,
+		`(?:role|database|replication slot) "[^"]*" (?:does not exist|is not)`, `permission denied for database `, `The account has been locked`,
+		`sorry, too many clients`, `[Tt]oo many (?:clients|connections)`, `remaining connection slots `, `number of requested standby connections `,
+		`terminating (?:connection|[\w ]+ process) (?:due to|because)`, `connection to client lost`, `unsupported frontend protocol`,
+		`(?:pre-existing shared memory|lock file|data directory|configuration file|private key file|database files) `,
+		`(?:unrecognized configuration|invalid value for) parameter `, `hot standby is not possible `, `the (?:standby|primary|cascade) `,
+		`recovery (?:aborted|ended before)`, `requested (?:timeline|recovery stop point|starting point) `, `highest timeline `,
+		`WAL (?:ends before|was generated|contains references|redo)`, `incorrect checksum in control file`, `the database cluster was `,
+		`could not (?:create|map|load|access|locate|find|connect to|start|restore|resize) ` +
+			`(?:any |anonymous |the |a valid |required )?(?:shared memory|semaphores|lock file|file|directory|TCP/IP|library|pg_hba|server cert|` +
+			`private key|root cert|status of|checkpoint|primary|WAL|redo)`,
+	}, "|") + `)`)
 	// fileName matches a quoted name of WAL or of a relation's file.
 	fileName = regexp.MustCompile(`^"(?:(?:base|global|pg_\w+)/[\w/.]+|[0-9A-F]{8,24}(?:\.\w+)?)"`) // read-only
 )
 
-// ServerLog returns the time and the text of a server's fatal and operational messages, without what they
+// ServerLog returns the time and the text of a server's known fatal and operational messages, without what they
 // quote. Any other message can have a statement or a row, and is only counted.
 func (s Secrets) ServerLog(text string) string {
 	var out strings.Builder
@@ -48,7 +63,7 @@ func (s Secrets) ServerLog(text string) string {
 			continue
 		}
 		lines++
-		if m != nil && m[2] == "ERROR" {
+		if m != nil && (m[2] == "ERROR" || m[2] == "FATAL") {
 			errs++
 		}
 	}
@@ -58,8 +73,10 @@ func (s Secrets) ServerLog(text string) string {
 
 func isHarmless(severity, message string) bool {
 	switch severity {
-	case "FATAL", "PANIC": // no statement can raise these
+	case "PANIC": // no statement can choose its text
 		return true
+	case "FATAL":
+		return operational.MatchString(message) || fatal.MatchString(message)
 	case "LOG", "WARNING", "ERROR":
 		return operational.MatchString(message)
 	}

@@ -56,6 +56,8 @@ func (s Secrets) value(section, key string, value any) any {
 func setting(section, key, value string) string {
 	isFree := section == "parameters" || section == "params" || key == "initOptions" || key == "options"
 	switch {
+	case section == "options": // of a fence device, whose agent can take a credential under any name
+		return Omitted
 	case key == "walCommand", isFree && (secretName.MatchString(key) || !plainValue.MatchString(value)):
 		return Omitted
 	case key == "access" && strings.Contains(value, "="): // the options of a rule, such as ldapbindpasswd
