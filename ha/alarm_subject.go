@@ -34,6 +34,7 @@ var measuredAlarms = []AlarmCode{ // read-only
 	"recovery-point-late",
 	AlarmDiskLow, AlarmDiskFull, AlarmSlotRetention, AlarmWALRetention, AlarmArchiveFailing, "backup-failed", AlarmCrashLoop, AlarmForeignStandby,
 	readiness.ReplayBacklog, AlarmStoreNearlyFull, AlarmSourceUnreachable, AlarmPartnerUnreachable, "clock-skew",
+	readiness.FenceBlocked, readiness.FenceDeviceFailing,
 }
 
 var (

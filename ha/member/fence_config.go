@@ -79,7 +79,14 @@ func (f *Fence) host(name ha.MemberID) (FenceHost, bool) {
 
 // device reads the secrets. After an error, those that are unreadable are empty in the result.
 func (h FenceHost) device() (fenceagent.Device, error) {
-	d := fenceagent.Device{Agent: fenceagent.Path(h.Agent), Options: h.Options, Secrets: map[string]string{}, Env: programEnvironment()}
+	d := fenceagent.Device{Agent: fenceagent.Path(h.Agent), Options: map[string]string{}, Secrets: map[string]string{}, Env: programEnvironment()}
+	for name, value := range h.Options {
+		if toleratedSecret.MatchString(name) {
+			d.Secrets[name] = value
+		} else {
+			d.Options[name] = value
+		}
+	}
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(h.Secrets)) {
 		value, err := h.Secrets[name].Read()
@@ -95,7 +102,7 @@ func (f *Fence) timeout() time.Duration { return cmp.Or(time.Duration(f.Timeout)
 
 // withTimeout limits the calls of an agent.
 func (f *Fence) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, f.timeout(), fmt.Errorf("timed out after %v", f.timeout()))
+	return context.WithTimeoutCause(ctx, f.timeout(), fmt.Errorf("%w after %v (fence.timeout)", errFenceTimeout, f.timeout()))
 }
 
 // sections returns the common keys and the hosts' entries by their keys in the member file.
@@ -119,6 +126,21 @@ func (f *Fence) addSecrets(all map[string]Secret) {
 
 // secretOption matches the options in which the agents take credentials.
 var secretOption = regexp.MustCompile(`(?i)(passwd|password|secret|secret[_-]key|token|api[_-]?key|hexadecimal[_-]kg)$`) // read-only
+
+// toleratedSecret matches the credentials that release 0.6.0 accepted as plain options, so that such a file must still load.
+var toleratedSecret = regexp.MustCompile(`(?i)(community|access[_-]key|passphrase)$`) // read-only
+
+// fenceWarnings reports the credentials that are plain options.
+func (c *Config) fenceWarnings() (list []*Problem) {
+	for key, section := range c.Fence.sections() {
+		for name := range section.Options {
+			if toleratedSecret.MatchString(name) {
+				list = append(list, c.origin.problem(key+".options."+name, "is a secret; move it to %s.secrets", key))
+			}
+		}
+	}
+	return list
+}
 
 // fence checks the section without running an agent.
 func (k *checker) fence() {
@@ -178,13 +200,16 @@ func (k *checker) fenceHost(i int) {
 // fenceAgents checks the options against the installed agents. It contacts no device.
 func (k *checker) fenceAgents() {
 	f := &k.c.Fence
+	var agents fenceagent.Cache
 	for i, entry := range f.Hosts {
 		h, _ := f.host(entry.Member)
 		d, _ := h.device() // a check does not require the secrets
-		ctx, cancel := f.withTimeout(context.Background())
-		for _, text := range lines(validateDevice(ctx, d)) {
+		metadata, err := f.describeAgent(context.Background(), &agents, d)
+		if err == nil {
+			err = metadata.Validate(d)
+		}
+		for _, text := range lines(err) {
 			k.add(true, fenceHostKey(i), "%s", text)
 		}
-		cancel()
 	}
 }

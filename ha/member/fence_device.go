@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -22,6 +23,7 @@ var (
 // fenceDevices is the [ha.Fencer] that uses the devices in the member file.
 type fenceDevices struct {
 	config func() *Config
+	agents fenceagent.Cache
 
 	mu sync.Mutex
 	// wrong has the members whose devices control another host. Such a device would confirm every power-off.
@@ -74,13 +76,19 @@ func (f *fenceDevices) isOff(ctx context.Context, name ha.MemberID) (bool, error
 	return err == nil && !on, err
 }
 
-// check returns the reason why a member's host could not be powered off. It calls isRunning only after the device
+// check returns the reason why a member's host could not be powered off in time. It calls isRunning only after the device
 // has reported "off". A false result of isRunning proves nothing.
-func (f *fenceDevices) check(ctx context.Context, name ha.MemberID, isRunning func() bool) error {
-	if err := f.use(ctx, name, validateDevice); err != nil {
+func (f *fenceDevices) check(ctx context.Context, name ha.MemberID, limit fenceLimit, isRunning func() bool) error {
+	d, metadata, err := f.describe(ctx, name)
+	if err == nil {
+		err = metadata.Validate(d)
+	}
+	if err != nil {
 		return err
 	}
+	began := time.Now()
 	on, err := f.power(ctx, name)
+	took := time.Since(began)
 	if err == nil && !on && isRunning() {
 		on, err = f.power(ctx, name) // the host may have been powered on in between
 		f.setWrong(name, f.isWrong(name) || (err == nil && !on))
@@ -88,25 +96,42 @@ func (f *fenceDevices) check(ctx context.Context, name ha.MemberID, isRunning fu
 	if on {
 		f.setWrong(name, false)
 	}
-	if err == nil && f.isWrong(name) {
+	switch {
+	case errors.Is(err, errFenceTimeout):
+		return fmt.Errorf("%w%s", err, cipherAdvice(d, metadata))
+	case err != nil:
+		return err
+	case f.isWrong(name):
 		return errWrongDevice
 	}
-	return err
+	return limit.check(d, metadata, took)
 }
 
-// use calls do with a member's device as it is configured now, and with the configured timeout.
-func (f *fenceDevices) use(ctx context.Context, name ha.MemberID, do func(context.Context, fenceagent.Device) error) error {
+// describe returns a member's device as it is configured now, and the metadata of its agent.
+func (f *fenceDevices) describe(ctx context.Context, name ha.MemberID) (d fenceagent.Device, metadata fenceagent.Metadata, err error) {
 	section := &f.config().Fence
 	h, ok := section.host(name)
 	if !ok {
-		return errNoDevice
+		return d, metadata, errNoDevice
 	}
-	d, err := h.device()
+	if d, err = h.device(); err != nil {
+		return d, metadata, err
+	}
+	metadata, err = section.describeAgent(ctx, &f.agents, d)
+	return d, metadata, err
+}
+
+// use calls do with a member's device, and with the configured timeout. It refuses a device whose "off" proves nothing.
+func (f *fenceDevices) use(ctx context.Context, name ha.MemberID, do func(context.Context, fenceagent.Device) error) error {
+	ctx, cancel := f.config().Fence.withTimeout(ctx)
+	defer cancel()
+	d, metadata, err := f.describe(ctx, name)
+	if err == nil {
+		d, err = metadata.Prepare(d)
+	}
 	if err != nil {
 		return err
 	}
-	ctx, cancel := section.withTimeout(ctx)
-	defer cancel()
 	return do(ctx, d)
 }
 
@@ -122,18 +147,12 @@ func (f *fenceDevices) setWrong(name ha.MemberID, wrong bool) {
 	f.wrong[name] = wrong
 }
 
-func describeAgent(ctx context.Context, d fenceagent.Device) (fenceagent.Metadata, error) {
+// describeAgent checks that a device's agent is installed, and returns its metadata.
+func (f *Fence) describeAgent(ctx context.Context, agents *fenceagent.Cache, d fenceagent.Device) (fenceagent.Metadata, error) {
 	if err := engine.CheckProgram(d.Agent); err != nil {
 		return fenceagent.Metadata{}, fmt.Errorf("%w; install the agent (package fence-agents)", err)
 	}
-	return d.Describe(ctx)
-}
-
-// validateDevice checks that the agent is installed, and that the options fit its metadata.
-func validateDevice(ctx context.Context, d fenceagent.Device) error {
-	metadata, err := describeAgent(ctx, d)
-	if err != nil {
-		return err
-	}
-	return metadata.Validate(d)
+	ctx, cancel := f.withTimeout(ctx)
+	defer cancel()
+	return agents.Describe(ctx, d)
 }

@@ -6,6 +6,7 @@ package member
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,11 +24,13 @@ import (
 // plugAgent is a fence agent for hosts that are off while the file that their option "plug" names exists.
 const plugAgent = `#!/bin/sh
 while IFS== read -r name value; do
-	case $name in plug) plug=${0%/*}/$value;; action) action=$value;; esac
+	case $name in missing_as_off) exit 2;; plug) plug=${0%/*}/$value;; action) action=$value;; esac
 done
 case $action in
 metadata) echo '<resource-agent><parameters><parameter name="plug" required="1"/><parameter name="password"/><parameter name="power_wait"/>
-	</parameters><actions><action name="off"/><action name="status"/></actions></resource-agent>';;
+	<parameter name="community"/><parameter name="power_timeout"/><parameter name="cipher"/><parameter name="lanplus"/>
+	<parameter name="missing_as_off"><content type="boolean"/></parameter>
+	</parameters><actions><action name="reboot"/><action name="off"/><action name="status"/></actions></resource-agent>';;
 off) : >"$plug";;
 status) [ ! -e "$plug" ] || exit 2
 esac
@@ -53,6 +56,8 @@ func TestFenceSectionIsChecked(t *testing.T) {
 		"{agent: AGENT.absent, " + hosts + "}":                              "install the agent",
 		"{agent: AGENT, options: {port: 1}, " + hosts + "}":                 "has no option port",
 		"{agent: AGENT, options: {password: hidden}, " + hosts + "}":        "move it to fence.secrets",
+		"{agent: AGENT, options: {community: hidden}, " + hosts + "}":       "",
+		"{agent: AGENT, options: {missing_as_off: 1}, " + hosts + "}":       "remove the option",
 		"{agent: AGENT, options: {delay: 5}, " + hosts + "}":                "fence.options.delay: not allowed",
 		`{agent: AGENT, secrets: {password: "hidden\nx"}, ` + hosts + "}":   "line break",
 		"{agent: AGENT, secrets: {password: {file: pw}}, " + hosts + "}":    "want an absolute path",
@@ -77,7 +82,9 @@ func TestADeviceOfAnotherHostDoesNotFence(t *testing.T) {
 	c := &Config{Name: "m1", Fence: plugFence(t)}
 	devices := newFenceDevices(fixedConfig(c))
 	fence := func(name ha.MemberID) error { return devices.Fence(t.Context(), ha.FenceInfo{Old: name}) }
-	check := func(running bool) error { return devices.check(t.Context(), "m2", func() bool { return running }) }
+	check := func(running bool) error {
+		return devices.check(t.Context(), "m2", c.Fence.limit(ha.Settings{}), func() bool { return running })
+	}
 	if own, unlisted := fence("m1"), fence("m3"); own == nil || !errors.Is(unlisted, errNoDevice) {
 		t.Errorf("Fence of its own host = %v, and of an unlisted one = %v; want errors", own, unlisted)
 	}
@@ -93,6 +100,86 @@ func TestADeviceOfAnotherHostDoesNotFence(t *testing.T) {
 	c.Fence.Hosts[1].Options["plug"] = "corrected"
 	testkit.Must(t, check(true))
 	testkit.Must(t, fence("m2"))
+}
+
+func TestAnUnsafeDeviceConfirmsNothing(t *testing.T) {
+	c := &Config{Name: "m1", Fence: plugFence(t)}
+	devices := newFenceDevices(fixedConfig(c))
+	refused := func(want string) {
+		t.Helper()
+		off, err := devices.isOff(t.Context(), "m2")
+		checked := devices.check(t.Context(), "m2", c.Fence.limit(ha.Settings{}), func() bool { return false })
+		for i, err := range []error{err, checked, devices.Fence(t.Context(), ha.FenceInfo{Old: "m2"})} {
+			if off || err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("call %d returned %v, and isOff %t; want %q and false", i, err, off, want)
+			}
+		}
+	}
+	c.Fence.Options = map[string]string{"missing_as_off": "false"}
+	if off, err := devices.isOff(t.Context(), "m2"); off || err != nil {
+		t.Errorf("isOff with missing_as_off: false = %t, %v; want false and no error", off, err)
+	}
+	c.Fence.Options["missing_as_off"] = "true"
+	refused("remove the option")
+
+	c.Fence.Options = nil
+	testkit.Must(t, devices.Fence(t.Context(), ha.FenceInfo{Old: "m2"}))
+	switchPort := strings.Replace(plugAgent, `name="reboot"`, `name="on" automatic="1"`, 1)
+	testkit.Must(t, os.WriteFile(c.Fence.Agent, []byte(switchPort), 0o700))
+	refused("only disconnects a host")
+}
+
+func TestASlowDeviceFailsTheCheck(t *testing.T) {
+	c := &Config{Name: "m1", Fence: plugFence(t)}
+	devices := newFenceDevices(fixedConfig(c))
+	d, metadata, err := devices.describe(t.Context(), "m2")
+	testkit.Must(t, err)
+	for _, test := range []struct {
+		options        map[string]string
+		query, timeout time.Duration
+		want           string // the end of the message
+	}{
+		{nil, 3 * time.Second, 0, ""},
+		{nil, 4 * time.Second, 0, "a query took 4s, so a power-off needs at least 16s, but fence.timeout is 15s"},
+		{map[string]string{"power_wait": "4"}, 3 * time.Second, 0, "16s with a power_wait of 4s, but fence.timeout is 15s"},
+		{map[string]string{"lanplus": "1"}, 4 * time.Second, 0, "cipher (usually 3 or 17), without which some controllers delay each command"},
+		{map[string]string{"lanplus": "1", "cipher": "3"}, 4 * time.Second, 0, "is 15s"},
+		{nil, 4 * time.Second, time.Minute, ""},
+		{nil, 10 * time.Second, time.Minute, "switchoverLimit is 30s"},
+	} {
+		d.Options, c.Fence.Timeout = test.options, ha.Duration(test.timeout)
+		got := strings.Join(lines(c.Fence.limit(ha.Settings{}).check(d, metadata, test.query)), "")
+		if (got == "") != (test.want == "") || !strings.HasSuffix(got, test.want) {
+			t.Errorf("the check of %+v reported %q", test, got)
+		}
+	}
+	c.Fence.Timeout, c.Fence.Options = 0, map[string]string{"power_wait": "15"}
+	if err := devices.check(t.Context(), "m2", c.Fence.limit(ha.Settings{}), nil); !errors.Is(err, errSlowDevice) {
+		t.Errorf("check() with a pause as long as the timeout = %v, want %v", err, errSlowDevice)
+	}
+}
+
+func TestFenceWarnings(t *testing.T) {
+	c := &Config{Name: "m1", Fence: plugFence(t)}
+	c.Fence.Options = map[string]string{"community": "hidden", "power_timeout": "60"}
+	got := fmt.Sprint(c.Warnings(), c.powerTimeoutWarnings(t.Context()))
+	for _, want := range []string{"fence.options.community: is a secret", "fence.timeout: 15s is less than the 1m0s"} {
+		if !strings.Contains(got, want) || strings.Contains(got, "hidden") {
+			t.Errorf("the warnings are %s, want %q and no secret", got, want)
+		}
+	}
+	c.Fence.Timeout = ha.Duration(time.Minute)
+	if got := c.powerTimeoutWarnings(t.Context()); len(got) > 0 {
+		t.Errorf("the warnings for a sufficient timeout are %v, want none", got)
+	}
+	h, _ := c.Fence.host("m2")
+	if d, _ := h.device(); d.Secrets["community"] != "hidden" {
+		t.Errorf("the device is %+v, want community among its secrets", d)
+	}
+	o := InitOptions{Cluster: "c", Name: "m1", Engine: PostgreSQL, Members: []string{"m1=127.0.0.1", "m2=127.0.0.2"}, Fence: c.Fence}
+	if _, err := o.plan(secretsBeside(filepath.Join(t.TempDir(), "member.yaml"))); err == nil || !strings.Contains(err.Error(), "--fence-secret community=") {
+		t.Errorf("plan with a plain community = %v, want the flag for a secret", err)
+	}
 }
 
 // nodeOfThree sees a cluster whose primary is m1.

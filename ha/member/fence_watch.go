@@ -5,6 +5,7 @@ package member
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -27,7 +28,9 @@ type fenceWatch struct {
 
 func newFenceWatch(devices *fenceDevices, node localNode) fenceWatch {
 	check := func(ctx context.Context, m *ha.MemberReport) error {
-		return devices.check(ctx, m.Name, func() bool { return acceptsConnections(ctx, m.Status.Address) })
+		status, _ := node.Cluster() // without it, the default settings apply
+		limit := devices.config().Fence.limit(status.Settings)
+		return devices.check(ctx, m.Name, limit, func() bool { return acceptsConnections(ctx, m.Status.Address) })
 	}
 	return fenceWatch{config: devices.config, node: node, check: check}
 }
@@ -82,10 +85,15 @@ func (w fenceWatch) refresh(ctx context.Context, m *ha.MemberReport, last device
 	if c == last.config && time.Now().Before(last.due) {
 		return last
 	}
-	if err := w.check(ctx, m); err != nil {
-		return deviceRecord{config: c, due: time.Now().Add(deviceRetry), failures: last.failures + 1, err: err}
+	err := w.check(ctx, m)
+	if err == nil {
+		return deviceRecord{config: c, due: time.Now().Add(deviceInterval)}
 	}
-	return deviceRecord{config: c, due: time.Now().Add(deviceInterval)}
+	pause := deviceRetry
+	if errors.Is(err, errSlowDevice) && last.failures > 0 { // frequent checks would keep such a device busy
+		pause = deviceInterval
+	}
+	return deviceRecord{config: c, due: time.Now().Add(pause), failures: last.failures + 1, err: err}
 }
 
 // acceptsConnections proves that a host is running now. Its member's record does not, because that outlives the host.

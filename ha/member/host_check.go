@@ -21,7 +21,8 @@ import (
 )
 
 // SystemWarnings reports what this Linux host lacks to run the member: open files, semaphores, shared memory, free
-// ports, libraries and a suitable processor. It changes nothing, and the member may be running. The configuration must be valid.
+// ports, libraries and a suitable processor, and a fence.timeout that is too short for the agent.
+// It changes nothing, and the member may be running. The configuration must be valid.
 func (c *Config) SystemWarnings(ctx context.Context) (list []*Problem) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -47,6 +48,10 @@ func (c *Config) SystemWarnings(ctx context.Context) (list []*Problem) {
 	server.Started = started
 	add("server", hostcheck.ReadKernel(root).Shortages(server))
 	add("server", hostcheck.ReadFileLimit(ctx, c.DataDir).Shortages(server))
+	if h.gauss {
+		add("server", hostcheck.GaussProcessor(root))
+	}
+	list = append(list, c.powerTimeoutWarnings(ctx)...)
 	if accountErr != nil {
 		return list
 	}

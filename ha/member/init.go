@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/configfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
@@ -141,6 +142,9 @@ func (f *initFile) write(ctx context.Context, path string) (Config, error) {
 	}
 	if err != nil {
 		return Config{}, fmt.Errorf("member: init: %w", err)
+	}
+	for _, w := range c.powerTimeoutWarnings(ctx) {
+		c.origin.Warnings = append(c.origin.Warnings, (*configfile.Problem)(w))
 	}
 	return c, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/host/fenceagent"
 )
 
 // pairTTL lets the primary of two hosts keep its sessions while it fences the other host. A fenced host's lease is
@@ -32,16 +33,20 @@ func (f *initFile) planFence() error {
 			return fmt.Errorf("a fence option names %q, which is not in the list of members", h.Member)
 		}
 	}
+	var agents fenceagent.Cache
 	skipsWait := true
 	for _, p := range f.peers {
 		h, ok := f.Fence.host(ha.MemberID(p.Name))
 		if !ok {
 			return fmt.Errorf("no fence option identifies the host of %s; add one, such as --fence-option %[1]s:ip=ADDRESS", p.Name)
 		}
+		for _, name := range slices.Sorted(maps.Keys(h.Options)) {
+			if secretOption.MatchString(name) || toleratedSecret.MatchString(name) {
+				return fmt.Errorf("the fence option %s is a secret; write it to a file, and use --fence-secret %[1]s=FILE", name)
+			}
+		}
 		d, _ := h.device() // the secrets are read when they are copied
-		ctx, cancel := f.Fence.withTimeout(context.Background())
-		metadata, err := describeAgent(ctx, d)
-		cancel()
+		metadata, err := f.Fence.describeAgent(context.Background(), &agents, d)
 		if err == nil {
 			err = metadata.Validate(d)
 		}

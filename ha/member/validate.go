@@ -37,6 +37,7 @@ func (c *Config) Warnings() []*Problem {
 		list = append(list, c.gaussWarnings()...)
 		list = append(list, c.storageWarnings()...)
 		list = append(list, c.runDirWarnings()...)
+		list = append(list, c.fenceWarnings()...)
 	}
 	if c.origin != nil {
 		list = append(list, exported(c.origin.Warnings)...)

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
-// Device is the power switch of one host.
+// Device is the power switch of one host. Pass it through [Metadata.Prepare] before you rely on its answers.
 type Device struct {
 	Agent   string            // the absolute path of the agent
 	Options map[string]string // by the names in the agent's metadata
@@ -32,6 +32,26 @@ func Path(agent string) string {
 	}
 	return filepath.Join("/usr/sbin", agent)
 }
+
+// values returns the options together with the secrets.
+func (d Device) values() map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, d.Options)
+	maps.Copy(all, d.Secrets)
+	return all
+}
+
+func (d Device) option(wanted string) (value string, given bool) {
+	for name, value := range d.values() {
+		if canonical(name) == wanted {
+			return value, true
+		}
+	}
+	return "", false
+}
+
+// canonical returns the usual spelling of an option. Agents take - and _ for the same character.
+func canonical(option string) string { return strings.ReplaceAll(option, "-", "_") }
 
 // IsOn reports whether the host has power. An error means that this is unknown.
 func (d Device) IsOn(ctx context.Context) (bool, error) {

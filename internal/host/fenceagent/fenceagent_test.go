@@ -78,7 +78,7 @@ func TestOptionsAreValidatedAgainstTheMetadata(t *testing.T) {
 		<parameter name="ip" required="1" obsoletes="ipaddr"/><parameter name="ipaddr" required="1" deprecated="1"/>
 		<parameter name="power_wait"><content type="second" default="2"/></parameter>
 		<parameter name="auth"><content type="select"><option value="md5"/><option value="none"/></content></parameter></parameters>`
-	const power = `<action name="off"/><action name="status"/>`
+	const power = `<action name="off"/><action name="status"/><action name="reboot"/>`
 	for _, c := range []struct {
 		actions string
 		options map[string]string
@@ -91,7 +91,10 @@ func TestOptionsAreValidatedAgainstTheMetadata(t *testing.T) {
 		{power, map[string]string{"ip": "a", "power_wait": "1s"}, "want a whole number"},
 		{power, map[string]string{"ip": "a", "auth": "sha"}, "want md5, none"},
 		{`<action name="off"/>`, nil, "cannot confirm a power-off"},
-		{power + `<action name="on" on_target="1"/>`, nil, "does not power it off"},
+		{power + `<action name="on" on_target="1"/>`, nil, "only disconnects a host"},
+		{power + `<action name="on" automatic="1"/>`, nil, "only disconnects a host"},
+		{`<action name="off"/><action name="status"/>`, nil, "lists no action reboot"},
+		{power, map[string]string{"ip": "a", "missing-as-off": "yes"}, "remove the option"},
 	} {
 		d := scripted(t, "metadata) echo '<resource-agent>"+parameters+"<actions>"+c.actions+"</actions></resource-agent>'")
 		d.Options = c.options

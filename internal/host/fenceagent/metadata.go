@@ -17,6 +17,7 @@ import (
 
 // Metadata is an agent's description of its options and actions.
 type Metadata struct {
+	Name       string      `xml:"name,attr"`
 	Parameters []parameter `xml:"parameters>parameter"`
 	Actions    []action    `xml:"actions>action"`
 }
@@ -36,8 +37,9 @@ type parameter struct {
 }
 
 type action struct {
-	Name     string `xml:"name,attr"`
-	OnTarget bool   `xml:"on_target,attr"`
+	Name      string `xml:"name,attr"`
+	OnTarget  bool   `xml:"on_target,attr"`
+	Automatic bool   `xml:"automatic,attr"`
 }
 
 // Describe asks the agent for its metadata. The agent does not contact the device.
@@ -56,10 +58,23 @@ func (d Device) Describe(ctx context.Context) (Metadata, error) {
 // Has reports whether the agent has an option.
 func (m Metadata) Has(option string) bool { return m.find(option) != nil }
 
-// find returns nil for an unknown option. Agents take - and _ for the same character.
+func (m Metadata) offers(name string) bool {
+	return slices.ContainsFunc(m.Actions, func(a action) bool { return a.Name == name })
+}
+
+// value returns a device's option, or else the agent's default.
+func (m Metadata) value(d Device, option string) string {
+	value, given := d.option(option)
+	if p := m.find(option); p != nil && !given {
+		return p.Content.Default
+	}
+	return value
+}
+
+// find returns nil for an unknown option.
 func (m Metadata) find(option string) *parameter {
 	for i, p := range m.Parameters {
-		if strings.ReplaceAll(p.Name, "-", "_") == strings.ReplaceAll(option, "-", "_") {
+		if canonical(p.Name) == canonical(option) {
 			return &m.Parameters[i]
 		}
 	}
@@ -69,16 +84,10 @@ func (m Metadata) find(option string) *parameter {
 // Validate checks that the agent can power a host off and confirm it, and that the device's options fit the agent.
 // An agent ignores an option that it does not know. The result joins one error for each mistake.
 func (m Metadata) Validate(d Device) error {
-	agent := filepath.Base(d.Agent)
-	switch {
-	case !slices.Contains(m.Actions, action{Name: "off"}) || !slices.Contains(m.Actions, action{Name: "status"}):
-		return fmt.Errorf("%s cannot confirm a power-off, which needs the actions off and status", agent)
-	case slices.Contains(m.Actions, action{Name: "on", OnTarget: true}): // the host itself undoes the fencing
-		return fmt.Errorf("%s disconnects a host from its storage or network, but does not power it off", agent)
+	if err := m.checkPowersOff(d); err != nil {
+		return err
 	}
-	values := map[string]string{}
-	maps.Copy(values, d.Options)
-	maps.Copy(values, d.Secrets)
+	agent, values := filepath.Base(d.Agent), d.values()
 	var errs []error
 	given := map[string]bool{"action": true}
 	for _, name := range slices.Sorted(maps.Keys(values)) {

@@ -137,3 +137,14 @@ func TestPrograms(t *testing.T) {
 		want(t, name, hostcheck.Program(t.Context(), command.Cmd{Path: path}), text)
 	}
 }
+
+func TestGaussProcessor(t *testing.T) {
+	for info, text := range map[string]string{
+		"flags\t\t: fpu rdtscp avx avx2\n":                 "",
+		"flags\t\t: fpu avx2\nvmx flags\t: rdtscp avx\n":   "lacks rdtscp and avx,",
+		"processor\t: 0\nflags\t\t: fpu avx\n":             "lacks rdtscp,",
+		"processor\t: 0\nFeatures\t: fp asimd crc32 lse\n": "",
+	} {
+		want(t, info, hostcheck.GaussProcessor(tree(files{"proc/cpuinfo": info})), text)
+	}
+}
