@@ -114,7 +114,7 @@ func TestEnumTextsRoundTrip(t *testing.T) {
 	roundTrip(t, ha.ShadowWould, "would", "changed", "back", "split")
 	roundTrip(t, ha.ObstacleNotShadowed, "not shadowed", "no primary", "split brain", "member missing", "member not ready", "foreign data",
 		"settings", "manager not named", "under way", "mode", "leader elected", "another decides alone", "cannot lead", "less log",
-		"not known to be stopped", "majority lost")
+		"not known to be stopped", "majority lost", "less available")
 	roundTrip(t, ha.ArbitrationGrant, "grant", "dcf", "shared storage")
 	roundTrip(t, ha.RunNormal, "normal", "minority")
 	roundTrip(t, ha.NodeJoins, "joins", "leaves", "role")

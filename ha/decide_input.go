@@ -97,6 +97,7 @@ type View struct {
 	Warnings Warnings `json:"warnings,omitzero"` // raised by the program with [Node.Warn]
 
 	StoreVoters StoreVoters `json:"storeVoters,omitzero"` // see [Node.SetStoreVoters]
+	StoreHosts  StoreHosts  `json:"storeHosts,omitzero"`  // see [Node.SetStoreHosts]
 
 	HasClients bool `json:"hasClients,omitempty"` // clients take part in planned changes; see ActDrain
 

@@ -130,6 +130,9 @@ type Observation struct {
 	Alarm     time.Duration `json:"alarm,omitempty"`
 	Sync      SyncSet       `json:"sync"` // synchronous set in effect on a primary
 	Receivers []Receiver    `json:"receivers,omitempty"`
+	// UnnamedSyncK is the number of standbys that a primary's commits wait for, if another tool has configured a
+	// set that Sync cannot express, such as "*". It affects only the plan of a take-over.
+	UnnamedSyncK int `json:"unnamedSyncK,omitempty"`
 	// Hears is true if the engine guarantees that each standby was connected and sent a message
 	// within the time reported in Receiver.Silent. Without this guarantee, a new primary waits
 	// longer before reporting that it accepts writes.

@@ -176,6 +176,14 @@ type ShadowRecord struct {
 	Storage *Attachment `json:"storage,omitempty"`
 	Joined  bool        `json:"joined,omitempty"`
 
+	// Store is what the program has reported with [Node.SetStoreHosts].
+	Store StoreHosts `json:"store,omitzero"`
+	// Durability and FailSafe are the manager's configured settings, which a take-over may give the cluster.
+	Durability Durability `json:"durability,omitzero"`
+	FailSafe   bool       `json:"failSafe,omitempty"`
+	// SyncK is the number of standbys that a primary's commits wait for, even if Sync cannot name them.
+	SyncK int `json:"syncK,omitempty"`
+
 	Would   Would         `json:"would,omitzero"`
 	Since   int64         `json:"since,omitempty"`   // when Would last changed, in Unix nanoseconds
 	Entries []ShadowEntry `json:"entries,omitempty"` // the journal, oldest first
@@ -188,7 +196,7 @@ func (r *ShadowRecord) same(o *ShadowRecord) bool {
 	sameStandbys := r.Sync.Equal(o.Sync) && r.Alien == o.Alien && r.Strangers == o.Strangers
 	sameServer := r.Start == o.Start && r.Alias == o.Alias && r.Saw == o.Saw && r.Writes == o.Writes
 	sameStorage := r.Storage == o.Storage || (r.Storage != nil && o.Storage != nil && *r.Storage == *o.Storage)
-	if !sameStorage || r.Joined != o.Joined {
+	if !sameStorage || r.Joined != o.Joined || !r.sameDependencies(o) {
 		return false
 	}
 	if !sameVote || !sameRelease || !sameStandbys || !sameServer {

@@ -71,6 +71,7 @@ func (d shadowArbiter) duty() {
 	} else {
 		d.pretend(&s)
 	}
+	d.reportDependencies(&s.Record)
 	d.compare(&s)
 	d.witness(&s)
 }

@@ -67,6 +67,9 @@ func (p *Plan) planTakeOver(c *Cluster) {
 	default:
 		p.takeOverSteps(c, lead)
 	}
+	if p.Refused == "" {
+		p.planAvailability(c, lead)
+	}
 }
 
 // takeOverSteps lists each manager's first step.
@@ -180,11 +183,14 @@ type TakeOverSpec struct {
 	// configuration.
 	Settings *Settings
 	Reason   string // stored in the record
+	// Force accepts that the loss of one host would stop writes afterwards: because the store needs that host, or
+	// because commits would wait for a standby that they can do without now. The plan describes the risk.
+	Force bool
 }
 
 // Order returns the take-over request, for use with [Admin.Plan].
 func (s TakeOverSpec) Order() Order {
-	return Order{Kind: OrderTakeOver, Manager: s.Manager, Without: s.Without, Settings: s.Settings, Reason: s.Reason}
+	return Order{Kind: OrderTakeOver, Manager: s.Manager, Without: s.Without, Settings: s.Settings, Reason: s.Reason, Force: s.Force}
 }
 
 // TakeOver makes the managers in shadow mode (Config.Shadow) take over the cluster in one step, and

@@ -382,6 +382,9 @@ func stateHash(c *Cluster) string {
 		if m.ShadowRev != 0 {
 			fmt.Fprintln(h, m.Status.Writable, m.Status.Running, m.Shadow.Sync, m.Shadow.Alien, m.Shadow.Strangers)
 		}
+		if c.Shadowed() && m.Shadow.Store != (StoreHosts{}) {
+			fmt.Fprintln(h, m.Shadow.Store.Needed, m.Shadow.Store.Fences)
+		}
 		fmt.Fprintln(h, m.Name, m.SessionRev, m.Status.State, m.Status.Tags, m.Status.Streaming, m.Status.Data, m.Status.PendingRestart, m.OrderRev, m.DowntimeRev)
 		if m.Status.Configured.known() {
 			fmt.Fprintln(h, m.Status.Configured)

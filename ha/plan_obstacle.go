@@ -34,12 +34,14 @@ const (
 	ObstacleUnproven // the member's server is not known to be stopped
 
 	ObstacleMajority // a membership change would cost the group its majority
+
+	ObstacleAvailability // after a take-over, the loss of one host would stop writes; see [TakeOverSpec].Force
 )
 
 var obstacleNames = [...]string{ // read-only
 	"", "not shadowed", "no primary", "split brain", "member missing", "member not ready", "foreign data", "settings", "manager not named", "under way",
 	"mode", "leader elected", "another decides alone", "cannot lead", "less log", "not known to be stopped",
-	"majority lost",
+	"majority lost", "less available",
 }
 
 // String returns a short description of the kind.

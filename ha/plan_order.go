@@ -63,7 +63,8 @@ type Order struct {
 
 	// Force overrides safety checks. A forced failover skips the checks listed at [Request]. A
 	// forced pause or downtime replaces the current one, and a forced downtime may block writes. A
-	// forced removal drops a member that may still be needed. The plan describes the risk.
+	// forced removal drops a member that may still be needed. For a take-over, see [TakeOverSpec].
+	// The plan describes the risk.
 	Force bool `json:"force,omitempty"`
 	// Postpone refuses a switchover or restart instead of ending a long transaction on the primary. A
 	// scheduled switchover first waits for the transaction, for at most [ScheduleGrace].

@@ -95,11 +95,13 @@ func (p *clusterRequests) takeOverCommand() *cobra.Command {
 		Short: "Leave shadow mode and take over the cluster from another HA manager",
 		Long: "Take over the cluster while its primary keeps running. MANAGER is the name of the other HA manager. Stop it\n" +
 			"permanently first. The take-over is refused while Patroni or CM is connected to a server; other tools are not\n" +
-			"detected. docs/deploy/migrate.md has the steps, and the way back to Patroni.",
+			"detected. It needs --force if the loss of one host would stop writes afterwards, as with two members that have\n" +
+			"neither a witness nor fence devices. docs/deploy/migrate.md has the steps, and the way back to Patroni.",
 		Example: "  gausskit take-over patroni",
 		Args:    count(1, 1, "the name of the other manager"),
 	}
 	cmd.Flags().StringSliceVar(&without, "without", nil, "do not wait for these `members`; you must make sure that their servers accept no writes")
+	cmd.Flags().BoolVar(&spec.Force, "force", false, "take over even if the loss of one host would then stop writes")
 	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		spec.Manager = args[0]
 		spec.Without = membersOf(without)

@@ -38,6 +38,8 @@ func (p *initCommand) command() *cobra.Command {
 		Long: "Write this host's member file. List all members of the new cluster, or none for a single member on 127.0.0.1.\n\n" +
 			"Run the command on the first member's host, where it also generates passwords and an API token in the directory\n" +
 			"\"secrets\" next to the file. Copy that directory to the other hosts, and run the same command there.\n\n" +
+			"Two members stop accepting writes when either host fails, unless they have --witness or --fence-agent. A witness is a\n" +
+			"third host without a database. Run the same command there too; of the secrets, it needs only that of the store.\n\n" +
 			"--dcf creates a DCF group of openGauss servers. --adopt describes a running openGauss cluster instead of a new one.\n" +
 			"It takes the members from the XML file of OM's installation, and the settings from this host's server.\n\n" +
 			"--storage creates an openGauss cluster on shared storage, including this host's instance. Run it on one host\n" +
@@ -50,6 +52,7 @@ func (p *initCommand) command() *cobra.Command {
 			"(fast), 1 s (default), 3 s (balanced) or 10 s (careful). Choose balanced for virtual machines and shared networks,\n" +
 			"and careful if the machines are live-migrated.",
 		Example: "  gausskit init --tls --cluster orders m1=10.0.0.11 m2=10.0.0.12 m3=10.0.0.13\n" +
+			"  gausskit init --tls --cluster orders m1=10.0.0.11 m2=10.0.0.12 --witness w1=10.0.0.13\n" +
 			"  gausskit init --adopt /opt/software/cluster.xml\n  gausskit init --cluster test -c member.yaml --data-dir data",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := p.options.complete(cmd, p.env); err != nil {
@@ -85,6 +88,7 @@ func (p *initCommand) command() *cobra.Command {
 	f := cmd.Flags()
 	p.fence.register(f)
 	f.StringVar(&p.file.Name, "name", "", "this host's `member` (default: the one with an address of this host)")
+	f.StringVar(&p.file.Witness, "witness", "", "add a host without a database as `NAME=HOST`, so that two members survive the loss of either host")
 	f.TextVar(&p.file.Engine, "engine", member.PostgreSQL, "`type` of database server: postgresql or opengauss")
 	f.StringVar(&p.file.Timing, "timing", "default", "timing `profile`: fast, default, balanced or careful")
 	f.BoolVar(&p.file.TLS, "tls", false,
@@ -152,6 +156,10 @@ func (p *initCommand) initMember(ctx context.Context, path string, o member.Init
 	if o.StorageTrial {
 		return p.describeTrial(filepath.Dir(path))
 	}
+	if cfg.Witness {
+		fmt.Fprintf(p.out, "Wrote %s for witness %s of cluster %s.\n", path, cfg.Name, cfg.Cluster)
+		return p.describeStart("witness", path, true)
+	}
 	fmt.Fprintf(p.out, "Wrote %s for member %s of cluster %s.\n", path, cfg.Name, cfg.Cluster)
 	fmt.Fprintf(p.out, "The passwords and the status page's token are in %s.\n", filepath.Dir(cfg.Replication.Password.File))
 	isFirst := len(o.Members) > 1 && strings.HasPrefix(strings.ToLower(o.Members[0]), string(cfg.Name)+"=")
@@ -159,6 +167,10 @@ func (p *initCommand) initMember(ctx context.Context, path string, o member.Init
 		fmt.Fprintln(p.out, "All hosts need the same copy of that directory. The manager only observes its server until you run gausskit take-over.")
 	} else if isFirst {
 		fmt.Fprintln(p.out, "Copy that directory to the other hosts, and run the same command there.")
+	}
+	if o.Witness != "" {
+		secret := cmp.Or(cfg.Store.Embedded.Secret.File, cfg.Replication.Password.File)
+		fmt.Fprintf(p.out, "The witness needs only %s. Copy that file to its host, and run the same command there.\n", secret)
 	}
 	if len(o.Volumes) > 0 {
 		fmt.Fprintln(p.out, "Start no member until the command has finished on all hosts.")
@@ -169,17 +181,23 @@ func (p *initCommand) initMember(ctx context.Context, path string, o member.Init
 	if cfg.TLS.CA != "" {
 		fmt.Fprintf(p.out, "Clients verify the servers with %s.\n", cfg.TLS.CA)
 	}
+	return p.describeStart("member", path, cfg.Engine == member.PostgreSQL)
+}
+
+// describeStart prints the command that starts a member or a witness.
+func (p *initCommand) describeStart(kind, path string, asService bool) error {
 	start := "gausskit member -c " + path
-	if path == defaultConfig && cfg.Engine == member.PostgreSQL {
+	if path == defaultConfig && asService {
 		start = "systemctl enable --now gausskit-member"
 	}
-	_, err = fmt.Fprintln(p.out, "To start this member, run:", start)
+	_, err := fmt.Fprintf(p.out, "To start this %s, run: %s\n", kind, start)
 	return err
 }
 
 // warnOfDefaults reports the consequences of what the options left open.
 func (p *initCommand) warnOfDefaults(cfg *member.Config, o member.InitOptions) {
 	switch {
+	case cfg.Witness:
 	case cfg.Settings.Arbitration != ha.ArbitrationGrant || cfg.Settings.Durability.K > 0 || cfg.Tags.Cascade:
 	case o.Adopt != "":
 		fmt.Fprintln(p.errOut, "warning: the server's commits wait for no standby, so a failover can lose writes; see docs/start/modes.md")

@@ -9,12 +9,14 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/patroni"
 )
@@ -25,6 +27,7 @@ type migrateCommands struct {
 
 	// The flags of import-patroni.
 	peers   []string
+	witness string
 	dynamic string
 	dryRun  bool
 
@@ -43,6 +46,7 @@ func (p *migrateCommands) importPatroniCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&p.dynamic, "dynamic", "", "`file` with the output of patronictl show-config (default: Patroni's copy in the data directory)")
 	cmd.Flags().StringSliceVar(&p.peers, "peers", nil, "use the embedded store, with these `NAME=HOST` pairs for all members")
+	cmd.Flags().StringVar(&p.witness, "witness", "", "with --peers, add a host without a database as `NAME=HOST`, so that two members survive the loss of either host")
 	cmd.Flags().BoolVarP(&p.dryRun, "dry-run", "n", false, "print the member file instead of writing it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if err := p.options.complete(cmd, p.env); err != nil {
@@ -52,13 +56,17 @@ func (p *migrateCommands) importPatroniCommand() *cobra.Command {
 		if o.Path, err = filepath.Abs(cmp.Or(p.options.config, defaultConfig)); err != nil {
 			return err
 		}
+		peers, err := p.storePeers()
+		if err != nil {
+			return usage(err)
+		}
 		switch etcd := p.options.etcd; {
 		case etcd != "" && len(p.peers) > 0:
 			return usage(errors.New("use either --etcd or --peers, not both"))
 		case etcd != "":
 			o.Store = &member.Store{Endpoints: strings.Split(etcd, ",")}
 		case len(p.peers) > 0:
-			o.Store = &member.Store{Embedded: &member.Embedded{Peers: p.peers}}
+			o.Store = &member.Store{Embedded: &member.Embedded{Peers: peers}}
 		}
 		source, err := patroni.Load(args[0], p.dynamic, p.env)
 		if err != nil {
@@ -82,9 +90,38 @@ func (p *migrateCommands) importPatroniCommand() *cobra.Command {
 		}
 		_, err = p.out.Write(report)
 		p.writeImportNotes(result.Notes)
+		p.describeStore(&result.Config)
 		return err
 	}
 	return cmd
+}
+
+// storePeers returns the members and the witness. With a witness, they must suit the "gausskit init" that writes its file.
+func (p *migrateCommands) storePeers() ([]string, error) {
+	if p.witness == "" {
+		return p.peers, nil
+	}
+	if len(p.peers) < 2 {
+		return nil, errors.New("--witness needs at least two members in --peers, because a witness votes in the embedded store")
+	}
+	all := append(slices.Clone(p.peers), p.witness)
+	for _, text := range all {
+		if peer, err := control.ParsePeer(text); err != nil || peer.Port != control.DefaultPort {
+			return nil, fmt.Errorf("%q: with --witness, want NAME=HOST without a port, such as w1=10.0.0.13", text)
+		}
+	}
+	return all, nil
+}
+
+// describeStore prints what the embedded store still needs.
+func (p *migrateCommands) describeStore(cfg *member.Config) {
+	switch {
+	case p.witness != "":
+		fmt.Fprintf(p.errOut, "\nCopy %s into %s on the witness's host, and run there:\n  gausskit init --cluster %s %s --witness %s\n",
+			cfg.Replication.Password.File, filepath.Join(filepath.Dir(defaultConfig), "secrets"), cfg.Cluster, strings.Join(p.peers, " "), p.witness)
+	case len(p.peers) == 2:
+		fmt.Fprintln(p.errOut, "warning: with two peers, the database stops accepting writes when either host fails; add --witness")
+	}
 }
 
 func (p *migrateCommands) writeImportNotes(notes []patroni.Note) {

@@ -101,6 +101,7 @@ func TestRefusalsHaveTheirCode(t *testing.T) {
 		"pause":                       {Kind: ha.OrderPause},
 		"promote-cluster":             {Kind: ha.OrderPromoteCluster},
 		"forget orders":               {Kind: ha.OrderForget, Confirm: "orders"},
+		"take-over om --force":        {Kind: ha.OrderTakeOver, Manager: "om", Force: true},
 		"take-over patroni":           {Kind: ha.OrderTakeOver, Manager: "patroni"},
 		"group leave --member m1":     {Kind: ha.OrderGroup, Change: &ha.GroupChange{Kind: ha.NodeLeaves, Member: "m1"}},
 	} {

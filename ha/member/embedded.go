@@ -178,10 +178,13 @@ func (k *checker) embedded(s *Store, key string) {
 // embeddedWarnings returns warnings about store settings that are valid but probably unintended.
 func (c *Config) embeddedWarnings() []*Problem {
 	var list []*Problem
-	if e := c.Store.Embedded; e != nil && len(e.Peers) == 2 && !c.Fence.enabled() {
-		list = append(list, c.origin.problem("store.embedded.peers", "with two peers the store stops when either host fails: "+
-			"add a third member or a witness, or fence devices. Otherwise an operator must power the failed host off, "+
-			"and run gausskit store recover on the other"))
+	if e := c.Store.Embedded; e != nil && len(e.Peers) == 2 && c.pairPeer() == "" {
+		remedy := "a witness (gausskit init --witness) or a third member"
+		if c.Settings.Arbitration == ha.ArbitrationGrant {
+			remedy = "a witness (gausskit init --witness), a third member or fence devices"
+		}
+		list = append(list, c.origin.problem("store.embedded.peers", "with two peers, the database stops accepting writes when either host fails, "+
+			"even the standby's, until that host returns or an operator recovers the store. Add %s; see %s", remedy, addWitnessPage))
 	}
 	if c.Witness && (c.Address != "" || c.HTTP.Listen != "" || c.Tags != (ha.Tags{})) {
 		list = append(list, c.origin.problem("witness", "a witness runs no database and no HTTP server: only cluster, name, store and log have an effect"))
@@ -220,15 +223,18 @@ func isEmpty(dir string) bool {
 }
 
 // storeWatch tells the store node where the primary is, raises the store's problems as
-// an alarm, and reports its voters for the forecast.
+// an alarm, and reports its voters for the forecast and for a take-over.
 type storeWatch struct {
+	config    *Config
 	process   control.Process // nil with an external etcd
 	node      localNode
 	setVoters func(all, down []ha.MemberID)
+	setHosts  func(ha.StoreHosts)
 }
 
 func (w storeWatch) run(ctx context.Context) {
 	if w.process == nil {
+		w.setHosts(etcdHosts(w.config.Store.Endpoints, isOwnHost))
 		return
 	}
 	// A node that joins or restarts is unhealthy for a few seconds, which should not raise an alarm.
@@ -263,6 +269,7 @@ func (w storeWatch) run(ctx context.Context) {
 			cluster, _ = w.node.Cluster() // it is empty until the records have been read
 		}
 		w.setVoters(storeVoters(node, text != "", cluster.Members))
+		w.setHosts(w.config.embeddedHosts(node))
 	}
 }
 

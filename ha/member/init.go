@@ -36,6 +36,9 @@ type InitOptions struct {
 	// Members lists all members as NAME=HOST, in the same order on every host. The default is a
 	// single member on 127.0.0.1.
 	Members []string
+	// Witness names a host without a database as NAME=HOST, which only votes in the embedded store. With it, two
+	// members survive the loss of either host. On that host, Init writes the witness's file.
+	Witness string
 	// Name selects this host's member. The default is the member whose address belongs to this host.
 	Name     string
 	Engine   EngineKind
@@ -113,6 +116,9 @@ func InitContext(ctx context.Context, path string, o InitOptions) (Config, error
 	if file.self != file.peers[0] {
 		file.secrets.source = file.peers[0].Host
 	}
+	if file.isWitness() {
+		return file.writeWitness(path)
+	}
 	return file.write(ctx, path)
 }
 
@@ -186,6 +192,9 @@ func (o InitOptions) plan(secrets *secretsDir) (*initFile, error) {
 			return nil, err
 		}
 	}
+	if err := o.checkWitness(); err != nil {
+		return nil, err
+	}
 	f := &initFile{InitOptions: o, secrets: secrets}
 	if f.peers, f.self, err = o.members(); err != nil {
 		return nil, err
@@ -194,6 +203,8 @@ func (o InitOptions) plan(secrets *secretsDir) (*initFile, error) {
 		return nil, err
 	}
 	switch {
+	case f.isWitness():
+		return f, nil
 	case len(o.Volumes) > 0:
 		err = f.planPool()
 	case o.Adopt != "":
@@ -202,6 +213,10 @@ func (o InitOptions) plan(secrets *secretsDir) (*initFile, error) {
 		err = f.planGroup()
 	case len(f.peers) >= 3: // with fewer, commits would wait whenever one member is missing
 		f.settings = []string{"durability: {k: 1, quorum: true}"}
+	case o.Fence.enabled(): // the survivor of a host's loss has no standby
+		f.settings = []string{"durability: {k: 1, degrade: 1s}"}
+	case o.Witness != "":
+		f.settings = []string{"durability: {k: 1, degrade: 5s}"}
 	}
 	if err == nil {
 		err = f.planFence()
@@ -265,9 +280,9 @@ func timingLines(name string) (lines []string, err error) {
 	return lines, err
 }
 
-// members parses the list of members, and finds this host's member in it.
+// members parses the list of members, and finds this host's member in it. On the witness's host, self is not one of the peers.
 func (o *InitOptions) members() (peers []control.Peer, self control.Peer, err error) {
-	list := o.Members
+	list := o.storePeers()
 	if len(list) == 0 {
 		list = []string{cmp.Or(o.Name, "m1") + "=127.0.0.1"}
 	}
@@ -282,7 +297,15 @@ func (o *InitOptions) members() (peers []control.Peer, self control.Peer, err er
 			own = append(own, p)
 		}
 	}
-	switch err := control.ValidatePeers(peers); {
+	all := peers
+	if o.Witness != "" {
+		witness := all[len(all)-1]
+		peers = all[:len(all)-1]
+		if i := slices.IndexFunc(peers, func(p control.Peer) bool { return p.Host == witness.Host }); i >= 0 {
+			return nil, self, fmt.Errorf("the witness %s needs a host of its own, but %s also runs on %s", witness.Name, peers[i].Name, witness.Host)
+		}
+	}
+	switch err := control.ValidatePeers(all); {
 	case err != nil:
 		return nil, self, err
 	case len(own) == 1:

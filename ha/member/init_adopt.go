@@ -76,7 +76,7 @@ func (f *initFile) planAdoption(x gssdr.Installation) error {
 	f.listen = settings["listen_addresses"]
 	f.parameters = keptParameters(settings)
 	voters := len(slices.DeleteFunc(slices.Clone(x.Servers), func(s gssdr.Server) bool { return s.Cascade }))
-	if f.settings, err = keptDurability(settings, voters); err != nil {
+	if f.settings, err = keptDurability(settings, voters, f.degradeComment()); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	return nil
@@ -131,17 +131,22 @@ func keptParameters(settings conf.Settings) (lines []string) {
 	return lines
 }
 
+// degradeComment compares durability.degrade with most_available_sync, which needs no store.
+func (f *initFile) degradeComment() string {
+	if f.hasTwoVoters() && !f.Fence.enabled() {
+		return "unlike most_available_sync, degrade needs a witness or fence devices to survive the loss of the standby's host"
+	}
+	return "degrade replaces most_available_sync while the store is available"
+}
+
 // keptDurability returns the setting with which commits wait for as many standbys as they do now. Voters is
 // the number of servers that are not cascade standbys.
-func keptDurability(settings conf.Settings, voters int) ([]string, error) {
-	groups, err := guc.StandbyGroups(settings["synchronous_standby_names"])
-	if err != nil {
+func keptDurability(settings conf.Settings, voters int, degradeComment string) ([]string, error) {
+	names := settings["synchronous_standby_names"]
+	if _, err := guc.StandbyGroups(names); err != nil {
 		return nil, fmt.Errorf("synchronous_standby_names: %w", err)
 	}
-	k := 0
-	for _, g := range groups {
-		k += g.Needed
-	}
+	k := guc.AwaitedStandbys(names)
 	mode := strings.ToLower(settings["synchronous_commit"])
 	waits, isBool := guc.Bool(mode)
 	continuesAlone, _ := guc.Bool(settings["most_available_sync"])
@@ -149,7 +154,7 @@ func keptDurability(settings conf.Settings, voters int) ([]string, error) {
 	case k == 0 || mode == "local" || (isBool && !waits):
 		return nil, nil
 	case continuesAlone:
-		return []string{fmt.Sprintf("durability: {k: %d, degrade: 5s}    # degrade replaces most_available_sync", k)}, nil
+		return []string{fmt.Sprintf("durability: {k: %d, degrade: 5s}    # %s", k, degradeComment)}, nil
 	case voters >= 3:
 		return []string{fmt.Sprintf("durability: {k: %d, quorum: true}", k)}, nil
 	}

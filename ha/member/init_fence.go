@@ -64,15 +64,15 @@ func (f *initFile) planFence() error {
 	return nil
 }
 
+// hasTwoVoters reports whether the store loses its majority with either member's host.
+func (f *initFile) hasTwoVoters() bool { return len(f.storePeers()) == 2 && len(f.Etcd) == 0 }
+
 func (f *initFile) planFenceSettings() {
-	if f.DCF || !f.createsDatabase() {
+	if f.DCF || f.pool != nil {
 		return
 	}
-	if len(f.peers) == 2 { // the survivor of a host's loss has no standby
-		f.settings = append(f.settings, "durability: {k: 1, degrade: 1s}")
-	}
 	f.settings = append(f.settings, "fencing: device")
-	if len(f.peers) != 2 || len(f.Etcd) > 0 {
+	if !f.hasTwoVoters() {
 		return
 	}
 	if len(f.timing) == 0 {

@@ -101,8 +101,8 @@ func (f *initFile) text() string {
 
 func (f *initFile) addStore(b *yamlLines) {
 	b.add(true, "store:")
-	b.add(len(f.Etcd) == 0 && !f.TLS, "  embedded: {peers: [%s]}", scalars(f.Members...))
-	b.add(len(f.Etcd) == 0 && f.TLS, "  embedded:\n    peers: [%s]\n    secret: %s", scalars(f.Members...), f.secret(storeSecretName))
+	b.add(len(f.Etcd) == 0 && !f.TLS, "  embedded: {peers: [%s]}", scalars(f.storePeers()...))
+	b.add(len(f.Etcd) == 0 && f.TLS, "  embedded:\n    peers: [%s]\n    secret: %s", scalars(f.storePeers()...), f.secret(storeSecretName))
 	b.add(len(f.Etcd) > 0, "  endpoints: [%s]", scalars(f.Etcd...))
 	b.add(f.Prefix != "", "  prefix: %s", scalars(f.Prefix))
 }

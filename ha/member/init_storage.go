@@ -71,7 +71,7 @@ func (f *initFile) createInstances(ctx context.Context, path string, c *Config, 
 // trialFiles returns the member files of a pool with two members in a directory. The third peer of their store is a witness.
 func (o InitOptions) trialFiles(dir string, secrets *secretsDir) (files []*initFile, err error) {
 	const host, portStep = "127.0.0.1", 100
-	if len(o.Members)+len(o.Volumes)+len(o.Etcd) > 0 {
+	if len(o.Members)+len(o.Volumes)+len(o.Etcd) > 0 || o.Witness != "" {
 		return nil, errors.New("a trial has its own members, volumes and store, so it takes none")
 	}
 	port := cmp.Or(o.Port, 5432)
@@ -102,16 +102,6 @@ func (o InitOptions) trialFiles(dir string, secrets *secretsDir) (files []*initF
 	return files, nil
 }
 
-// witnessText returns the file of a trial's witness.
-func (f *initFile) witnessText(dir string) string {
-	secret := "replication-password"
-	if f.TLS {
-		secret = storeSecretName
-	}
-	return fmt.Sprintf("cluster: %s\nname: witness\nwitness: true\nstore:\n  embedded:\n    peers: [%s]\n    secret: %s\n    dir: %s\n",
-		scalars(f.Cluster), scalars(f.Members...), f.secret(secret), scalars(filepath.Join(dir, "witness", "store")))
-}
-
 // initTrial writes the files of a trial beside that of its first member, which it writes last.
 func initTrial(ctx context.Context, path string, o InitOptions) (Config, error) {
 	dir := filepath.Dir(path)
@@ -134,10 +124,11 @@ func initTrial(ctx context.Context, path string, o InitOptions) (Config, error) 
 			err = engine.MakeDir(filepath.Join(dir, name), as.Owner)
 		}
 	}
+	witness := first.witnessText("witness", first.storeSecretFile(), filepath.Join(dir, "witness", "store"))
 	for _, file := range []struct {
 		name, text string
 		mode       fs.FileMode
-	}{{"m2.yaml", files[1].text(), 0o644}, {"witness.yaml", first.witnessText(dir), 0o644}, {"fence", poolsetup.TrialFence, 0o755}} {
+	}{{"m2.yaml", files[1].text(), 0o644}, {"witness.yaml", witness, 0o644}, {"fence", poolsetup.TrialFence, 0o755}} {
 		if err == nil {
 			err = atomicfile.Write(filepath.Join(dir, file.name), []byte(file.text), file.mode, atomicfile.Owner{})
 		}

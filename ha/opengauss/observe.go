@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/guc"
 	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
@@ -187,6 +188,9 @@ func (mo *monitor) observePrimary(ctx context.Context, o *ha.Observation) (err e
 		o.Problem = err.Error()
 		o.ProblemCode = cause.SettingUnreadable
 		o.NeedsSetUp = true
+	}
+	if err != nil && values[1] != "on" && values[3] != "off" && commitWaits(level, false) {
+		o.UnnamedSyncK = guc.AwaitedStandbys(values[0])
 	}
 	if clash := nameClash(senders, o.Sync); clash != "" {
 		mo.managed.assumed.gap.Suspect(clash)

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine/othermanager"
+	"github.com/gausskit/gausskit/internal/format/guc"
 	"github.com/gausskit/gausskit/internal/format/pgformat"
 	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/message/readiness"
@@ -306,6 +307,7 @@ func (mo *monitor) observeServer(ctx context.Context, srv server, o *ha.Observat
 		o.Role, o.Writable = ha.RolePrimary, true
 		if o.Sync, err = pgconf.ParseSync(a.sync); err != nil {
 			o.ProblemCode, o.Problem = cause.SettingUnreadable, err.Error()
+			o.UnnamedSyncK = guc.AwaitedStandbys(a.sync)
 		}
 		receivers = mo.managed.checkSync(srv, mo.logins.loginInfoOf(srv), &a, receivers, o)
 		o.Hears = mo.replies.update(a.began, receivers)

@@ -44,14 +44,14 @@ func (m *migration) migrateFromCM() {
 	m.execute("gausskit member --check\nsystemctl enable --now gausskit-member", m.Hosts...)
 	m.roles(managerPort)
 	m.CreateTables()
-	m.AwaitOutput(primary, 0, "synchronous set is recorded", "take-over", "cm", "--dry-run")
+	m.AwaitOutput(primary, 0, "synchronous set is recorded", "take-over", "cm", "--dry-run", "--force") // the only etcd server is on the primary's host
 	m.execute("gausskit status\ngausskit history --shadow", primary)
 	if m.files("postgresql.conf", "pg_hba.conf", "postmaster.pid") != before {
 		m.Error("a manager in shadow mode changed its server")
 	}
 
 	app.Gaps.Mark()
-	m.execute(fixture.Step(m, "deploy/migrate-cm.md", "gausskit take-over cm"), primary)
+	m.execute(fixture.Step(m, "deploy/migrate-cm.md", "gausskit take-over cm")+" --force", primary)
 	m.holds("count(*) = 1 FROM pg_stat_replication WHERE application_name LIKE '%[_member_db3.example.com]' AND sync_state = 'Quorum'")
 	m.AwaitOutput(primary, 0, "", "switchover", renamed.Name, "--dry-run")
 	app.Verify("the take-over")
@@ -81,12 +81,12 @@ func (m *migration) migrateFromCM() {
 const gaussTool = `env LD_LIBRARY_PATH="$GAUSSHOME/lib" PATH="$GAUSSHOME/bin:$PATH" PGHOST="$HOME" `
 
 // installAsOM starts a synchronous cluster with the database orders. The first host is its primary.
-func (m *migration) installAsOM() {
+func (m *migration) installAsOM(settings ...string) {
 	primary := m.Hosts[0]
 	m.execute(gaussTool+`gs_initdb -D "$HOME/data" --nodename=dn_6001_6002_6003 -w `+appPassword, primary)
 	m.execute("cp -a --sparse=always "+primary.Dir+"/data data", m.Hosts[1:]...)
 	for i, h := range m.Hosts {
-		m.configureAsOM(i, h)
+		m.configureAsOM(i, h, settings)
 	}
 	m.execute(gaussTool+`gs_ctl start -t 240 -D "$HOME/data" -l server.log -M primary`, primary)
 	m.execute(gaussTool+`gs_ctl start -t 240 -D "$HOME/data" -l server.log -M standby`, m.Hosts[1:]...)
@@ -96,9 +96,10 @@ func (m *migration) installAsOM() {
 }
 
 // configureAsOM writes a server's configuration.
-func (m *migration) configureAsOM(i int, h *host) {
+func (m *migration) configureAsOM(i int, h *host, further []string) {
 	settings := fmt.Sprintf("\nport = 5432\nlisten_addresses = '%s'\nunix_socket_directory = '%s'\napplication_name = 'dn_600%d'\n", h.Addr, h.Dir, i+1) +
 		"wal_level = hot_standby\nhot_standby = on\nsynchronous_commit = on\nshared_buffers = 32MB\ncstore_buffers = 16MB\n" + untidy.GaussParameter + " = on\n"
+	settings += strings.Join(further, "\n") + "\n"
 	var standbys []string
 	for j, other := range m.Hosts {
 		if other != h {

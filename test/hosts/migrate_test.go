@@ -90,14 +90,14 @@ func (m *migration) get(h *host, portAndPath string) (body any) {
 	return body
 }
 
-// roles waits until the health checks on a port show a primary and two standbys. It returns the
-// primary, a synchronous standby and the other standby.
+// roles waits until the health checks on a port show a primary and its standbys. It returns the
+// primary, a synchronous standby and any other standby.
 func (m *migration) roles(port string) (hosts []*host) {
 	m.Helper()
 	m.Until("a complete cluster on port "+port, func() bool {
 		testbed.Wait(m.Context(), 500*time.Millisecond) // each of Patroni's checks queries the server
 		hosts = nil
-		for _, path := range []string{"/primary", "/sync", "/replica"} {
+		for _, path := range []string{"/primary", "/sync", "/replica"}[:len(m.Hosts)] {
 			i := slices.IndexFunc(m.Hosts, func(h *host) bool { return !slices.Contains(hosts, h) && m.get(h, port+path) != nil })
 			if i < 0 {
 				return false
@@ -335,7 +335,18 @@ func (m *migration) observePatroni() {
 	from, to := m.switchOverPatroni()
 	m.AwaitOutput(from, 0, to.Name+" became primary after "+from.Name, "history", "--shadow")
 	m.roles(managerPort)
-	m.execute(m.step("gausskit history --shadow"), from)
+	if m.storeFlags == "" {
+		m.AwaitOutput(from, exitRefusedCode, "run etcd on three hosts", "take-over", "patroni", "--dry-run")
+	}
+	m.execute(m.step("gausskit history --shadow")+m.consent(), from)
+}
+
+// consent returns the flag that a take-over needs if the members use Patroni's only etcd server.
+func (m *migration) consent() string {
+	if m.storeFlags == "" {
+		return " --force"
+	}
+	return ""
 }
 
 func (m *migration) takeOverPatroni() {
@@ -344,9 +355,9 @@ func (m *migration) takeOverPatroni() {
 		m.execute(m.step("patronictl -c /etc/patroni/patroni.yml pause"), primary)
 		others := m.Others(primary)
 		m.execute(m.step("systemctl disable --now patroni"), others...)
-		m.Expect(primary, exitRefusedCode, "Patroni is still connected", "take-over", "patroni", "--yes")
+		m.Expect(primary, exitRefusedCode, "Patroni is still connected", strings.Fields("take-over patroni --yes"+m.consent())...)
 		m.execute(m.step("systemctl disable --now patroni"), primary)
-		m.execute(m.step("gausskit take-over patroni"), m.Hosts[0])
+		m.execute(m.step("gausskit take-over patroni")+m.consent(), m.Hosts[0])
 		m.holds(allMembersStream)
 		m.Exec(m.conn, m.step("SELECT pg_drop_replication_slot(slot_name)"))
 		m.holds("bool_and(active) FROM pg_replication_slots")

@@ -88,3 +88,12 @@ func standbyGroup(number, list string, seen map[string]bool) (g StandbyGroup, er
 	}
 	return g, nil
 }
+
+// AwaitedStandbys returns the number of standbys that a value of synchronous_standby_names requires, or 0 if it is invalid.
+func AwaitedStandbys(value string) (k int) {
+	groups, _ := StandbyGroups(value)
+	for _, g := range groups {
+		k += g.Needed
+	}
+	return k
+}

@@ -17,6 +17,7 @@ var inShell = []string{ // read-only
 	"(SourceStopped)", "(--source-stopped)",
 	"(Settings.Approve)", "(the setting approve)",
 	"(Primary)", "(--primary)",
+	"(TakeOverSpec.Force)", "(--force)",
 }
 
 // Shell replaces the Go API names in a message with their command-line equivalents.
