@@ -101,6 +101,8 @@ func (p *initCommand) command() *cobra.Command {
 	f.StringVar(&p.file.StandbyOf, "standby-of", "", "create a member of the second site that this member `file` of the first site names")
 	f.BoolVar(&p.secretsOnly, "secrets-only", false, "add the authority and the secrets of --tls beside an existing member file, which stays unchanged")
 	f.StringArrayVar(&p.file.DatabaseOptions, "init-option", nil, "an `option` for initdb or gs_initdb, such as --init-option=--locale=zh_CN.UTF-8; repeatable")
+	f.StringVar(&p.file.Compatibility, "compatibility", "",
+		"SQL dialect of the openGauss database, which cannot be changed later: `mode` A (Oracle; the default), B (MySQL), C (Teradata), D (SQL Server) or PG")
 	f.IntVar(&p.file.Port, "port", 5432, "`port` of the database servers")
 	f.StringVar(&p.file.DataDir, "data-dir", member.DefaultDataDir, "the server's data `directory`")
 	f.StringVar(&p.file.Programs, "programs", "", "`directory` of the PostgreSQL binaries or the openGauss installation (default: detected)")

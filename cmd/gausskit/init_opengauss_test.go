@@ -61,6 +61,24 @@ func TestInitWritesTheOptionsOfInitdb(t *testing.T) {
 	}
 }
 
+func TestInitStatesTheCompatibilityMode(t *testing.T) {
+	inOpenGaussDir(t)
+	const create = "init --engine opengauss --programs /opt/og --data-dir lib/data --cluster orders -c "
+	for i, tt := range []struct{ flags, want string }{
+		{"", "A"}, {"--compatibility pg", "PG"}, {"--init-option=--dbcompatibility=B", "B"}, {"--init-option=--dbcompat --init-option=C", "C"},
+		{"--init-option=--dbcompatibility=B --compatibility A", "A"},
+	} {
+		file := fmt.Sprint(i, ".yaml")
+		withoutStore(t, create+file+" "+tt.flags, exitDone, "the database orders gets the compatibility mode "+tt.want+" (")
+		if c, err := member.Load(file); err != nil || c.Setup.Databases[0].Compatibility != tt.want {
+			t.Errorf("with %q, the databases are %+v, %v; want the mode %s", tt.flags, c.Setup.Databases, err, tt.want)
+		}
+	}
+	withoutStore(t, create+"m.yaml --compatibility oracle", exitUsage, "want A, B, C, D, PG")
+	withoutStore(t, create+"m.yaml --compatibility PG --engine postgresql", exitUsage, "needs the engine opengauss")
+	withoutStore(t, create+"m.yaml --compatibility PG --cluster postgres", exitUsage, "--init-option=--dbcompatibility=PG")
+}
+
 const installationXML = `<ROOT><CLUSTER><PARAM name="clusterName" value="Orders"/><PARAM name="gaussdbAppPath" value="/opt/omm/app"/></CLUSTER>
 <DEVICELIST><DEVICE><PARAM name="name" value="a"/><PARAM name="backIp1" value="127.0.0.1"/><PARAM name="dataPortBase" value="15400"/>
 <PARAM name="dataNode1" value="DIR/dn,b,DIR/dn,c,DIR/dn,d,DIR/dn"/></DEVICE>

@@ -49,6 +49,9 @@ type InitOptions struct {
 	Prefix   string   // the value of store.prefix; optional
 	// DatabaseOptions are additional options for initdb or gs_initdb, such as --locale=C.UTF-8.
 	DatabaseOptions []string
+	// Compatibility is the SQL dialect of the first openGauss database; see [Database].Compatibility. The default
+	// is A, unless DatabaseOptions select another for all databases.
+	Compatibility string
 	// Timing selects the timeouts: "fast", "balanced" or "careful"; see [ha.Fast], [ha.Balanced] and
 	// [ha.Careful]. With "" or "default", the file sets none.
 	Timing string
@@ -152,6 +155,7 @@ func (f *initFile) write(ctx context.Context, path string) (Config, error) {
 	for _, w := range c.powerTimeoutWarnings(ctx) {
 		c.origin.Warnings = append(c.origin.Warnings, (*configfile.Problem)(w))
 	}
+	f.reportCompatibility()
 	return c, nil
 }
 
@@ -220,6 +224,9 @@ func (o InitOptions) plan(secrets *secretsDir) (*initFile, error) {
 	}
 	if err == nil {
 		err = f.planFence()
+	}
+	if err == nil {
+		err = f.planCompatibility()
 	}
 	return f, err
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -91,9 +90,11 @@ func (f *initFile) text() string {
 	b.add(len(f.settings) > 0, "  %s", strings.Join(f.settings, "\n  "))
 	b.add(len(f.timing) > 0, "  # the timing profile %s\n  %s", f.Timing, strings.Join(f.timing, "\n  "))
 	if f.createsDatabase() {
-		database := strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToLower(f.Cluster))
+		database := f.database()
 		b.add(true, "setup:    # applies only when the database is created\n  roles: [{name: app, password: %s}]", f.secret("app-password"))
-		b.add(!slices.Contains([]string{"", "postgres", "template0", "template1"}, database), "  databases: [{name: %s, owner: app}]", scalars(database))
+		b.add(database != "" && f.Compatibility == "", "  databases: [{name: %s, owner: app}]", scalars(database))
+		b.add(database != "" && f.Compatibility != "", "  databases: [{name: %s, owner: app, compatibility: %s}]    # A (Oracle), B (MySQL), C, D or PG",
+			scalars(database), scalars(f.Compatibility))
 		b.add(len(f.DatabaseOptions) > 0, "  initOptions: [%s]", scalars(f.DatabaseOptions...))
 	}
 	return b.String()

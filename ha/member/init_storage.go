@@ -91,6 +91,9 @@ func (o InitOptions) trialFiles(dir string, secrets *secretsDir) (files []*initF
 		if err := f.planPool(); err != nil {
 			return nil, err
 		}
+		if err := f.planCompatibility(); err != nil {
+			return nil, err
+		}
 		f.storage = append(f.storage, "plainFiles: true", "fence: {run: ["+scalars(filepath.Join(dir, "fence"), dir)+"]}")
 		instances = append(instances, f.pool.Instances...)
 		files = append(files, f)
