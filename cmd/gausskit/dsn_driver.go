@@ -51,8 +51,21 @@ func (d driver) format(dsn member.DSN, openGauss bool) (text, uri string) {
 		uri = jdbcURL(dsn, openGauss)
 		return uri, uri
 	}
+	if d.verifiesOnlyCA(dsn, openGauss) {
+		weaken := strings.NewReplacer(" sslmode=verify-full sslrootcert=", " sslmode=verify-ca sslrootcert=", "sslmode=verify-full&", "sslmode=verify-ca&")
+		return weaken.Replace(dsn.String()), weaken.Replace(dsn.URI())
+	}
 	return dsn.String(), dsn.URI()
 }
+
+// verifiesOnlyCA reports whether the driver cannot verify the server's name. openGauss's Go driver takes the whole
+// list of hosts for that name (ssl.go: configTLS).
+func (d driver) verifiesOnlyCA(dsn member.DSN, openGauss bool) bool {
+	return d == driverGo && openGauss && dsn.RootCert != "" && len(dsn.Addresses) > 1
+}
+
+const onlyCAAdvice = "note: the string has sslmode=verify-ca, because openGauss's Go driver cannot verify the names of several hosts. " +
+	"It accepts any certificate of that authority; with pgx, use verify-full."
 
 // jdbcURL names openGauss's driver for its servers, because PostgreSQL's cannot log in with sha256. The server type
 // "master" is the one that both accept (HostRequirement.java).
@@ -62,7 +75,8 @@ func jdbcURL(dsn member.DSN, openGauss bool) string {
 	if dsn.User != "" {
 		options = append(options, "user="+escape(dsn.User))
 	}
-	if dsn.Writable {
+	// A server without peers has the role Normal, which openGauss's driver does not accept as a master (ConnectionFactoryImpl.java).
+	if dsn.Writable && (!openGauss || len(dsn.Addresses) > 1) {
 		options = append(options, "targetServerType=master", "hostRecheckSeconds=1")
 	}
 	options = append(options, "connectTimeout=2", "socketTimeout=10", "tcpKeepAlive=true")

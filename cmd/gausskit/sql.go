@@ -120,6 +120,9 @@ func (p *clientCommands) dsnCommand() *cobra.Command {
 				openGauss = runsOpenGauss(&status)
 			}
 			text, asURI := target.format(dsn, openGauss)
+			if target.verifiesOnlyCA(dsn, openGauss) {
+				defer fmt.Fprintln(p.errOut, onlyCAAdvice)
+			}
 			if p.options.output == outputJSON {
 				return p.writeJSON(map[string]any{"dsn": text, "uri": asURI, "addresses": dsn.Addresses})
 			} else if uri {
