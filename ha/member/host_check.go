@@ -20,8 +20,8 @@ import (
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
-// SystemWarnings reports what this Linux host lacks to run the member: open files, semaphores, shared memory, free
-// ports, libraries and a suitable processor, and a fence.timeout that is too short for the agent.
+// SystemWarnings reports what this Linux host lacks to run the member: open files, semaphores, shared memory, huge
+// pages, free ports, libraries and a suitable processor, and a fence.timeout that is too short for the agent.
 // It changes nothing, and the member may be running. The configuration must be valid.
 func (c *Config) SystemWarnings(ctx context.Context) (list []*Problem) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
@@ -47,6 +47,7 @@ func (c *Config) SystemWarnings(ctx context.Context) (list []*Problem) {
 	root, server := os.DirFS("/"), hostcheck.ServerOf(h.gauss, c.DataDir, c.ServerValues().Parameters)
 	server.Started = started
 	add("server", hostcheck.ReadKernel(root).Shortages(server))
+	add("server", hostcheck.HugePages(root, server))
 	add("server", hostcheck.ReadFileLimit(ctx, c.DataDir).Shortages(server))
 	if h.gauss {
 		add("server", hostcheck.GaussProcessor(root))

@@ -41,6 +41,34 @@ func want(t *testing.T, name string, got []string, text string) {
 	}
 }
 
+func TestHugePages(t *testing.T) {
+	const small, large = "sys/kernel/mm/hugepages/hugepages-2048kB/", "sys/kernel/mm/hugepages/hugepages-1048576kB/"
+	none := files{"proc/meminfo": "MemTotal: 16777216 kB\nHugepagesize:       2048 kB\n", small + "nr_hugepages": "0\n", large + "nr_hugepages": "0\n"}
+	enough := files{small + "nr_hugepages": "1000\n", small + "free_hugepages": "1000\n"}
+	used := files{small + "nr_hugepages": "1000\n", small + "free_hugepages": "900\n", small + "resv_hugepages": "800\n"}
+	on := files{"enable_huge_pages": "on", "shared_buffers": "1GB"}
+	for name, tt := range map[string]struct {
+		files, parameters files
+		postgres, started bool
+		want              string
+	}{
+		"not requested":     {},
+		"no pages":          {parameters: on, want: "enable_huge_pages is on, but only 0 MiB"},
+		"enough pages":      {files: enough, parameters: on},
+		"used by others":    {files: used, parameters: on, want: "only 200 MiB"},
+		"used by itself":    {files: used, parameters: on, started: true},
+		"created on demand": {files: files{small + "nr_overcommit_hugepages": "1000\n"}, parameters: on},
+		"another size":      {files: enough, parameters: files{"enable_huge_pages": "on", "huge_page_size": "1GB"}, want: large},
+		"no support":        {files: files{"proc/meminfo": "MemTotal: 1 kB\n"}, parameters: on, want: "does not support"},
+		"PostgreSQL":        {parameters: files{"huge_pages": "on"}, postgres: true, want: "raise vm.nr_hugepages, or"},
+		"PostgreSQL tries":  {parameters: files{"huge_pages": "try"}, postgres: true},
+	} {
+		server := hostcheck.ServerOf(!tt.postgres, t.TempDir(), tt.parameters)
+		server.Started = tt.started
+		want(t, name, hostcheck.HugePages(tree(none, tt.files), server), tt.want)
+	}
+}
+
 func TestKernelLimits(t *testing.T) {
 	const sem, used = "proc/sys/kernel/sem", "proc/sysvipc/sem"
 	centOS7 := files{sem: "250\t32000\t32\t128\n", "proc/meminfo": "MemTotal:       16777216 kB\n", "proc/sys/kernel/shmmax": "18446744073692774399\n"}

@@ -25,6 +25,9 @@ type Server struct {
 	Gauss       bool
 	Connections uint64
 	Buffers     uint64 // shared_buffers in bytes; 0 if unknown
+	// HugePages means that it does not start without huge pages. HugePageSize is in bytes, or 0 for the kernel's default.
+	HugePages    bool
+	HugePageSize uint64
 	// Started means that it may be running, so that some of the resources in use are its own.
 	Started bool
 }
@@ -37,7 +40,9 @@ func ServerOf(gauss bool, dataDir string, given map[string]string) Server {
 	}
 	maps.Copy(parameters, given)
 	const gaussConnections = "200" // the default
-	return Server{Gauss: gauss, Connections: number(cmp.Or(parameters["max_connections"], gaussConnections)), Buffers: bufferSize(parameters["shared_buffers"])}
+	s := Server{Gauss: gauss, Connections: number(cmp.Or(parameters["max_connections"], gaussConnections)), Buffers: bufferSize(parameters["shared_buffers"])}
+	s.HugePages, s.HugePageSize = hugePagesOf(gauss, parameters)
+	return s
 }
 
 func number(text string) uint64 {
