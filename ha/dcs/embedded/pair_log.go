@@ -6,6 +6,7 @@ package embedded
 import (
 	"context"
 	"errors"
+	"expvar"
 	"fmt"
 	"slices"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 
@@ -82,10 +84,27 @@ func changesVoters(e *raftpb.Entry, other types.ID) bool {
 // campaign makes the only voter the leader without an election timeout. etcd does that itself only if the node was
 // already alone before it replayed its log.
 func campaign(ctx context.Context, s *etcdserver.EtcdServer) {
-	self := uint64(s.MemberID())
-	for s.Lead() == 0 && wait.For(ctx, 20*time.Millisecond) {
-		if len(s.Cluster().Members()) == 1 {
-			_ = s.Process(ctx, &raftpb.Message{Type: raftpb.MsgTimeoutNow.Enum(), From: &self, To: &self}) // otherwise the timeout elects it
+	campaignAlone(ctx, raftStatus, s.Process)
+}
+
+// campaignAlone waits until Raft has recorded that the whole log is applied. etcd compacts the applied entries before it
+// tells Raft, and an election that begins in between panics when it searches them for changes of the voters.
+func campaignAlone(ctx context.Context, status func() raft.Status, step func(context.Context, *raftpb.Message) error) {
+	for wait.For(ctx, 20*time.Millisecond) {
+		st := status()
+		if st.Lead != raft.None {
+			return
+		}
+		if len(st.Config.Voters.IDs()) == 1 && st.Applied >= st.GetCommit() {
+			_ = step(ctx, &raftpb.Message{Type: raftpb.MsgTimeoutNow.Enum(), From: &st.ID, To: &st.ID}) // otherwise the timeout elects it
 		}
 	}
+}
+
+// raftStatus returns the state of this process's Raft node, which etcd publishes only as a debugging variable.
+func raftStatus() (st raft.Status) {
+	if variable, ok := expvar.Get("raft.status").(expvar.Func); ok {
+		st, _ = variable.Value().(raft.Status) // it is nil until etcd has started
+	}
+	return st
 }

@@ -5,16 +5,21 @@ package embedded
 
 import (
 	"errors"
+	"expvar"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"go.etcd.io/etcd/pkg/v3/pbutil"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/host/wait"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -57,4 +62,32 @@ func TestRemovalCommitsEntriesBeyondTheCommitIndex(t *testing.T) {
 			t.Errorf("%s: %d of %d entries are committed, want %d of %d", name, state.GetCommit(), len(entries), wantCommit, wantEntries)
 		}
 	}
+}
+
+// TestCampaignWaitsUntilTheLogIsApplied takes etcd's steps after a restart, and pauses between the compaction and Advance.
+func TestCampaignWaitsUntilTheLogIsApplied(t *testing.T) {
+	if _, ok := expvar.Get("raft.status").(expvar.Func); !ok {
+		t.Error("etcd does not publish raft.status, so a survivor would wait for its election timeout")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		const last = 228
+		log := raft.NewMemoryStorage()
+		for i := range uint64(last) {
+			testkit.Must(t, log.Append([]*raftpb.Entry{{Term: new(uint64(1)), Index: new(i + 1)}}))
+		}
+		testkit.Must(t, log.SetHardState(&raftpb.HardState{Term: new(uint64(1)), Commit: new(uint64(last))}))
+		node := raft.RestartNode(&raft.Config{ID: 1, ElectionTick: 5, HeartbeatTick: 1, Storage: log, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 8})
+		defer node.Stop()
+		<-node.Ready()
+		node.ApplyConfChange(&raftpb.ConfChange{Type: raftpb.ConfChangeAddNode.Enum(), NodeId: new(uint64(1))})
+		testkit.Must(t, log.Compact(1))
+
+		go campaignAlone(t.Context(), node.Status, node.Step)
+		wait.For(t.Context(), time.Second)
+		node.Advance()
+		wait.For(t.Context(), time.Second)
+		if st := node.Status(); st.RaftState != raft.StateCandidate {
+			t.Errorf("the node is a %v without a tick, want a candidate", st.RaftState)
+		}
+	})
 }

@@ -63,7 +63,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/dcs/memory", May: []string{"ha/dcs", internal}},
 		{Package: "ha/dcs/etcd", May: []string{"ha/dcs", internal, zap, backoff, "go.etcd.io/etcd/client/v3/...",
 			"go.etcd.io/etcd/api/v3/...", "google.golang.org/grpc/..."}},
-		{Package: "ha/dcs/embedded", May: []string{"ha", "ha/dcs", "ha/dcs/embedded/control", internal, zap, "go.etcd.io/etcd/...", "go.etcd.io/raft/v3/raftpb", "golang.org/x/net/dns/dnsmessage"}},
+		{Package: "ha/dcs/embedded", May: []string{"ha", "ha/dcs", "ha/dcs/embedded/control", internal, zap, "go.etcd.io/etcd/...", "go.etcd.io/raft/v3/...", "golang.org/x/net/dns/dnsmessage"}},
 		{Package: "ha/dcs/embedded/control", May: []string{"ha/dcs", "ha/dcs/etcd", internal, zap}},
 		{Package: "ha/wal"},
 		{Package: "ha", May: []string{"ha/dcs", "ha/wal", "ha/internal/...", internal, zap, backoff, xsync}},
