@@ -63,7 +63,7 @@ func (n *node) checkHealth(ctx context.Context, s *etcdserver.EtcdServer) {
 		n.mu.Lock()
 		n.lastRead = began
 		n.mu.Unlock()
-		wait.For(ctx, healthInterval)
+		wait.For(ctx, healthInterval-time.Since(began)) // a read that has waited for a majority proves little about the present
 	}
 }
 

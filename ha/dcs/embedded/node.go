@@ -121,6 +121,7 @@ func (n *node) run(ctx context.Context) error {
 	}
 	workers.Go(func() { n.serve(ctx, listener) })
 	workers.Go(func() { n.leaveOnRequest(ctx) })
+	workers.Go(func() { n.limitConnections(ctx) })
 
 	e, err := n.start(ctx)
 	if e == nil {

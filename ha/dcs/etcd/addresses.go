@@ -7,7 +7,6 @@ import (
 	"context"
 	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"time"
 
@@ -27,13 +26,9 @@ func hostOf(endpoint string) (host, address string) {
 	return host, endpoint
 }
 
-// needsLookup reports whether this host must resolve a name to reach an endpoint. A proxy resolves the name itself,
-// and gRPC uses one only with its default dialer.
-func needsLookup(endpoint string) bool {
-	host, address := hostOf(endpoint)
-	if _, err := netip.ParseAddr(host); err == nil {
-		return false
-	}
+// isDirect reports whether this host reaches an endpoint without a proxy. gRPC uses one only with its default dialer.
+func isDirect(endpoint string) bool {
+	_, address := hostOf(endpoint)
 	proxy, err := http.ProxyFromEnvironment(&http.Request{URL: &url.URL{Scheme: "https", Host: address}})
 	return err == nil && proxy == nil
 }

@@ -25,6 +25,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/gausskit/gausskit/internal/network/deadlink"
 	"github.com/gausskit/gausskit/internal/network/hostcache"
 )
 
@@ -166,7 +167,7 @@ func checkEndpoint(endpoint string) (string, error) {
 // unreachable, so a manager that restarted during an outage would never reach ha.Start, and its
 // server would go unmonitored.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
-	s, err := cfg.connect(new(hostcache.Cache))
+	s, err := cfg.connect(&hostcache.Cache{Connect: deadlink.Dial})
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +206,7 @@ func (c Config) client(life context.Context, secure func() *tls.Config) clientv3
 		logger = zap.NewNop()
 	}
 	options := []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{
-		Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
+		Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 500 * time.Millisecond},
 		MinConnectTimeout: c.DialTimeout,
 	})}
 	// With a dynamic window, gRPC sends a ping after each response to estimate the bandwidth, which wakes

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/network/deadlink"
 	"github.com/gausskit/gausskit/internal/network/hostcache"
 )
 
@@ -28,7 +29,7 @@ import (
 // dcs.ErrUnavailable until there is a connection, and with dcs.ErrDenied if etcd rejects the user.
 // The store owns the connection, and Close closes it.
 func Dial(cfg Config) (*Store, error) {
-	s, err := cfg.connect(new(hostcache.Cache))
+	s, err := cfg.connect(&hostcache.Cache{Connect: deadlink.Dial})
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +57,7 @@ func (c Config) connect(hosts *hostcache.Cache) (*Store, error) {
 	common := c.client(life, secure)
 	for _, endpoint := range c.Endpoints {
 		settings := common
-		if c.Dialer == nil && needsLookup(endpoint) {
+		if c.Dialer == nil && isDirect(endpoint) {
 			dial := func(ctx context.Context, address string) (net.Conn, error) { return hosts.Dial(ctx, "tcp", address) }
 			settings.DialOptions = append(slices.Clone(common.DialOptions), grpc.WithContextDialer(dial))
 			background.Go(func() { keepResolved(life, hosts, endpoint) })

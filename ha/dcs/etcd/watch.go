@@ -47,8 +47,9 @@ func (w *watch) run(ctx context.Context) {
 	joined, leave := w.store.join(ctx)
 	defer leave()
 	pauses, failures := newBackoff(), 0
-	if w.store.dial != nil { // the embedded store has few clients, and a failover waits for their watches after it has restarted
-		pauses.MaxInterval = firstEventTimeout / 4
+	pauses.MaxInterval = firstEventTimeout // a failover waits for the watches after the store has returned
+	if w.store.dial != nil {               // the embedded store has few clients
+		pauses.MaxInterval /= 4
 	}
 	for joined.Err() == nil {
 		began := time.Now()

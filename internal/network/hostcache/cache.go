@@ -26,6 +26,8 @@ type Cache struct {
 	Go func(func(context.Context))
 	// Resolve queries the name service. The default is that of [net.DefaultResolver].
 	Resolve func(ctx context.Context, host string) ([]string, error)
+	// Connect opens a connection to an IP address. The default is that of [net.Dialer].
+	Connect func(ctx context.Context, network, address string) (net.Conn, error)
 
 	mu    sync.Mutex
 	hosts map[string]entry

@@ -24,6 +24,10 @@ func (c *Cache) Dial(ctx context.Context, network, address string) (net.Conn, er
 	if err != nil {
 		return nil, &net.OpError{Op: "dial", Net: network, Err: err}
 	}
+	connect := c.Connect
+	if connect == nil {
+		connect = new(net.Dialer).DialContext
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var attempts sync.WaitGroup
@@ -32,7 +36,7 @@ func (c *Cache) Dial(ctx context.Context, network, address string) (net.Conn, er
 		ended := make(chan struct{})
 		attempts.Go(func() {
 			defer close(ended)
-			conns[i], errs[i] = new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(ip, port))
+			conns[i], errs[i] = connect(ctx, network, net.JoinHostPort(ip, port))
 			if errs[i] == nil {
 				cancel()
 			}

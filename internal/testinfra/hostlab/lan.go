@@ -229,3 +229,21 @@ func (h *Host) DropTo(t *testing.T, other *Host) (restore func()) {
 	neighbour("replace", other.Addr, "lladdr", unused, "nud", "permanent")
 	return func() { neighbour("flush", "to", other.Addr, "nud", "all") }
 }
+
+// DropAll silently drops all frames from and to some hosts, as a failed switch does. Their interfaces stay up.
+func (*LAN) DropAll(t *testing.T, hosts ...*Host) (restore func()) {
+	t.Helper()
+	setPorts := func(setting string) {
+		var batch strings.Builder // one process changes all ports at nearly the same time
+		for _, h := range hosts {
+			fmt.Fprintf(&batch, "link set %s %s\n", h.link, setting)
+		}
+		cmd := exec.Command("ip", "-batch", "-")
+		cmd.Stdin = strings.NewReader(batch.String())
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("ip %s: %v: %s", &batch, err, out)
+		}
+	}
+	setPorts("nomaster")
+	return func() { setPorts("master lan") }
+}

@@ -66,7 +66,7 @@ func NewClient(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	hosts := new(hostcache.Cache)
+	hosts := &hostcache.Cache{Connect: cfg.connect}
 	transport := &http.Transport{DialContext: hosts.Dial, TLSClientConfig: config, TLSHandshakeTimeout: 2 * statusTimeout, IdleConnTimeout: 30 * time.Second}
 	return &Client{cfg: cfg, tls: config, http: &http.Client{Transport: transport}, hosts: hosts}, nil
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/network/deadlink"
 )
 
 const (
@@ -193,4 +194,17 @@ func (m *monitoredConn) Close() error {
 	err := m.Conn.Close()
 	m.monitor.Wait()
 	return err
+}
+
+// connect opens a connection that does not outlive a failed link. It has its own timeout, because package http continues to
+// dial after a request has ended.
+func (c *Config) connect(ctx context.Context, network, address string) (net.Conn, error) {
+	silence := deadlink.Silence(c.ElectionTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*silence)
+	defer cancel()
+	conn, err := deadlink.Dial(ctx, network, address)
+	if err == nil {
+		deadlink.Limit(conn, silence)
+	}
+	return conn, err
 }
