@@ -65,7 +65,7 @@ func (n *newcomer) example(pages, with string) string {
 // localize replaces the manual's paths and addresses with those of a host.
 func (n *newcomer) localize(h *host, text string) string {
 	return strings.NewReplacer(slices.Concat(n.oldNew, []string{
-		"scp ", "cp ", "10.0.0.12:/etc/gausskit", n.Hosts[1].Dir + "/etc", "10.0.0.13:/etc/gausskit", n.Hosts[2].Dir + "/etc",
+		"scp ", "cp ", "10.0.0.12:/etc/gausskit", n.Hosts[1].Dir + "/etc", "10.0.0.13:/etc/gausskit", n.Path("m3") + "/etc",
 		"10.0.0.1", "10.77.0.", "/etc/gausskit", h.Dir + "/etc", "/var/lib/gausskit", h.Dir + "/lib", "/mnt/backup", n.Dir + "/backup",
 		"/usr/bin/pgbackrest", h.Dir + "/pgbackrest", "pgbackrest ", h.Dir + "/pgbackrest ",
 		"gausskit init", n.Program + " init --data-dir " + h.Dir + "/lib/data",

@@ -23,6 +23,20 @@ func (n *newcomer) install(program string) {
 	n.Must(os.Rename(n.Program+".new", n.Program))
 }
 
+// installNewestRelease returns the paths of that release's program and of this version's.
+func (n *newcomer) installNewestRelease() (released, current string) {
+	releases := version.Releases()
+	released, current = fixture.Released(n.T, releases[len(releases)-1].Commit, "cmd/gausskit"), n.Path("current")
+	n.Must(os.Link(n.Program, current))
+	n.install(released)
+	return released, current
+}
+
+func (n *newcomer) addDirectoryRepository() {
+	n.enter(n.Hosts[0], "install -d -o postgres /mnt/backup")
+	n.addKeys(n.Replace(n.example(repositoryManual, "location: /mnt"), "14d", "14d, verify: off"))
+}
+
 // TestStoredDataOfTheNewestRelease lets that release write the member files, certificates, store and backup
 // repository of a cluster. This version must use all of them, and the release must accept the result.
 func TestStoredDataOfTheNewestRelease(t *testing.T) {
@@ -31,15 +45,9 @@ func TestStoredDataOfTheNewestRelease(t *testing.T) {
 	if n == nil {
 		return
 	}
-	releases := version.Releases()
-	released := fixture.Released(t, releases[len(releases)-1].Commit, "cmd/gausskit")
-	current := n.Path("current")
-	n.Must(os.Link(n.Program, current))
-
-	n.install(released)
+	released, current := n.installNewestRelease()
 	n.writeFiles("")
-	n.enter(n.Hosts[0], "install -d -o postgres /mnt/backup")
-	n.addKeys(n.Replace(n.example(repositoryManual, "location: /mnt"), "14d", "14d, verify: off"))
+	n.addDirectoryRepository()
 	n.Boot(n.Hosts...)
 	before := n.awaitBackups(1)
 	n.healthy(n.Hosts...)
@@ -66,5 +74,53 @@ func TestStoredDataOfTheNewestRelease(t *testing.T) {
 		}
 		before = after
 		n.healthy(n.Hosts...)
+	}
+}
+
+// TestRestoredPairOfTheNewestRelease lets that release restore a cluster of two hosts in place, and lose one of them. This
+// version must rejoin that host, survive the loss of the other, undo the restore, and own the archive. So must the release then.
+func TestRestoredPairOfTheNewestRelease(t *testing.T) {
+	fixture.Programs(t, "pgbackrest")
+	n := newNewcomerOf(t, 2, fixture.PostgreSQL)
+	if n == nil {
+		return
+	}
+	released, current := n.installNewestRelease()
+	power := n.writePairFiles()
+	n.addDirectoryRepository()
+	n.Boot(n.Hosts...)
+	n.awaitEndOfBackups(1)
+	n.query("CREATE TABLE steps AS SELECT 1 AS n")
+	target := n.query("SELECT now()")
+	n.query("INSERT INTO steps VALUES (2)")
+	n.fromManual(n.Hosts[0], "--to", "2026-12-31 14:10:37+00", target)
+	n.awaitBackups(1)
+
+	// losePrimary leaves the survivor with a store of its own, and boots the lost host with a program.
+	losePrimary := func(step int, program string) {
+		n.healthyPair()
+		lost, survivor := n.awaitFullRedundancy(), n.standby()
+		n.PowerOff(lost)
+		power[lost].CutPower()
+		n.AwaitOutput(survivor, 0, "INSERT", "sql", "-d", "orders", fmt.Sprintf("INSERT INTO steps SELECT %d EXCEPT TABLE steps", step))
+		n.install(program)
+		power[lost].PowerOn()
+		n.Start(lost)
+		n.healthyPair()
+	}
+	losePrimary(3, current)
+	losePrimary(4, current)
+	n.hasSteps("1 3 4")
+	n.fromManual(n.Hosts[0], "--undo")
+	n.hasSteps("1 2")
+	n.enter(n.awaitFullRedundancy(), "gausskit backup")
+
+	losePrimary(5, released)
+	losePrimary(6, released)
+	n.hasSteps("1 2 5 6")
+	n.enter(n.awaitFullRedundancy(), "gausskit backup")
+	n.fromManual(n.Hosts[0], "--discard")
+	if found := n.setAside(); found != nil {
+		t.Errorf("the release's discard has left %q", found)
 	}
 }
