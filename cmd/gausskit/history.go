@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/params"
+	"github.com/gausskit/gausskit/internal/data/poweroff"
 )
 
 // historyCommand is "gausskit history".
@@ -62,7 +63,12 @@ func (p *historyCommand) command() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return p.writeTerms(terms[max(0, len(terms)-p.most):])
+				offs, err := poweroff.List(ctx, store, p.options.cluster)
+				if err != nil {
+					return err
+				}
+				all := withPowerOffs(terms, offs)
+				return p.writeTerms(all[max(0, len(all)-p.most):])
 			})
 		},
 	}
@@ -73,8 +79,40 @@ func (p *historyCommand) command() *cobra.Command {
 	return cmd
 }
 
+// historyTerm is a term with the power-offs during it.
+type historyTerm struct {
+	ha.TermEntry
+	PowerOffs []poweroff.Entry `json:"powerOffs,omitempty"`
+
+	fenced *poweroff.Entry // the power-off of the previous primary, if that has ended its term
+}
+
+// withPowerOffs assigns each power-off to the last term that had begun. A restore begins the terms again, so that is found by the time.
+func withPowerOffs(terms []ha.TermEntry, offs []poweroff.Entry) []historyTerm {
+	all := make([]historyTerm, len(terms))
+	for i, t := range terms {
+		all[i].TermEntry = t
+	}
+	if len(all) == 0 {
+		return all
+	}
+	for _, off := range offs {
+		during := 0
+		for i, t := range terms {
+			if t.Term <= off.Term && t.Wall <= off.Wall+int64(time.Minute) { // the hosts' clocks may differ
+				during = i
+			}
+		}
+		all[during].PowerOffs = append(all[during].PowerOffs, off)
+		if next := during + 1; next < len(all) && all[next].Term == off.Term+1 && all[next].Former == off.Member {
+			all[next].fenced = &off
+		}
+	}
+	return all
+}
+
 // writeTerms prints one line per term, oldest first.
-func (p *historyCommand) writeTerms(terms []ha.TermEntry) error {
+func (p *historyCommand) writeTerms(terms []historyTerm) error {
 	if p.options.output == outputJSON {
 		return p.writeJSON(terms)
 	}
@@ -91,18 +129,36 @@ func (p *historyCommand) writeTerms(terms []ha.TermEntry) error {
 			lost = cell{"unknown", yellow}
 		}
 		t.add(cell{text: e.Term.String()}, cell{text: moment(e.Wall)}, cell{string(e.Holder), bold}, cell{text: string(cmp.Or(e.Predecessor, e.Former))},
-			cell{text: took}, lost, cell{text: termCause(&e.Reign)})
+			cell{text: took}, lost, cell{text: e.cause()})
 	}
 	t.write(p.program, p.out)
 	for i := range terms {
 		if note := lossNote(&terms[i].Reign); note != "" {
 			fmt.Fprintf(p.out, "\n%s\n", plain(note))
 		}
+		for _, off := range terms[i].PowerOffs {
+			fmt.Fprintf(p.out, "\n%s\n", plain(powerOffNote(off)))
+		}
 		for _, s := range terms[i].SavedWAL {
 			fmt.Fprintf(p.out, "\n%s\n", plain(fmt.Sprintf("Term %d lacks WAL of %s (%s): %s", terms[i].Term, s.Member, moment(s.Wall), s)))
 		}
 	}
 	return nil
+}
+
+func (t *historyTerm) cause() string {
+	if t.fenced != nil && t.Actor == "" {
+		return t.Cause + " (" + t.fenced.String() + ")"
+	}
+	return termCause(&t.Reign)
+}
+
+func powerOffNote(e poweroff.Entry) string {
+	text := fmt.Sprintf("At %s, %s.", moment(e.Wall), e)
+	if e.Returned != 0 {
+		text += fmt.Sprintf(" It returned at %s.", moment(e.Returned))
+	}
+	return text
 }
 
 // lossNote explains a term that its election could not prove lossless, or returns "".

@@ -5,8 +5,12 @@ package main
 
 import (
 	"testing"
+	"time"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/data/poweroff"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestHistoryShowsSavedWAL verifies that the history lists saved WAL, even for a term without a
@@ -21,4 +25,17 @@ func TestHistoryShowsSavedWAL(t *testing.T) {
 	l.run("history").wants(t, exitDone, "Term 1 lacks WAL of m2", "25 committed transactions, saved in /saved/a",
 		"Term 7 lacks WAL of m2", "an unknown number of committed transactions, not saved (no space left on device)")
 	l.run("history", "-o", "json").wants(t, exitDone, `"commits": 25`, `"path": "/saved/a"`, `"commits": "unknown"`)
+}
+
+func TestHistoryShowsPowerOffs(t *testing.T) {
+	l := newLab(t, "m1", "m2")
+	off := poweroff.Entry{Member: "m1", By: "m2", Wall: time.Now().UnixNano(), Term: 1, Requested: true}
+	testkit.Must(t, poweroff.Save(t.Context(), l.store, "orders", off))
+	l.run("history").wants(t, exitDone, "At "+moment(off.Wall)+", m2 had the host of m1 powered off.")
+	l.run("history", "-o", "json").wants(t, exitDone, `"powerOffs": [`, `"by": "m2"`, `"holder"`)
+
+	terms := []ha.TermEntry{{Reign: ha.Reign{Term: 1}}, {Reign: ha.Reign{Term: 2, Former: "m1", Cause: "failover", Why: "its manager's lease expired"}}}
+	if got, want := withPowerOffs(terms, []poweroff.Entry{off})[1].cause(), "failover (m2 had the host of m1 powered off)"; got != want {
+		t.Errorf("the cause of the next term is %q, want %q", got, want)
+	}
 }

@@ -197,10 +197,10 @@ func (s *state) mirror(from, to string) (ops []dcs.Op) {
 	return ops[:min(len(ops), atOnce)]
 }
 
-// recordsBelow returns the records that belong to one database, by their names below a prefix. The settings, parameters
-// and access rules belong to the cluster, so a restore does not take an operator's changes back.
+// recordsBelow returns the records that belong to one database, by their names below a prefix. The settings, parameters,
+// access rules and power-offs belong to the cluster, so a restore does not take an operator's changes back.
 func (s *state) recordsBelow(prefix string) map[string][]byte {
-	ofCluster := []string{"restore/", "replaced/", "parameters/", "state/config", "state/changes", "state/accepted", "state/revoked"}
+	ofCluster := []string{"restore/", "replaced/", "parameters/", "power-offs/", "state/config", "state/changes", "state/accepted", "state/revoked"}
 	records := map[string][]byte{}
 	for _, e := range s.entries {
 		name, below := strings.CutPrefix(e.Key, prefix)
