@@ -74,9 +74,10 @@ var rules = [...]Rule{ // read-only
 	{"L1", "a server is promoted only after the required fencing level is reached, and the store keeps track of the members that still have to be fenced"},
 
 	// Two hosts that fence each other.
-	{"T1", "of two store nodes, one continues alone only if the other has not continued without it"},
+	{"T1", "of two store nodes, one runs alone only if the other is not running without it"},
 	{"T2", "in lease mode, after a failure of the link between two hosts, only one is powered off if the devices act within their timeout, and it is the standby's if they work"},
 	{"T3", "no host is powered off because of a planned stop, a reboot or a switchover"},
+	{"T4", "of two hosts, a former primary acknowledges no write that its successor lacks, even if it was only suspended or cut off"},
 
 	// Rules that prevent the unnecessary loss of a primary.
 	{"N1", "a primary in quorum mode does not stop merely because its lease expires"},

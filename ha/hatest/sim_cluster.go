@@ -358,6 +358,9 @@ func (c *Cluster) reaches(from, to int) bool {
 	if c.pair != nil && max(from, to) == atStore {
 		return c.pair.reachesStore(min(from, to))
 	}
+	if c.pair.cutsLink() && from != to && max(from, to) < atStore {
+		return false
+	}
 	return !c.cut[from][to]
 }
 

@@ -71,7 +71,7 @@ import (
 //	node <member> joins|logger|leaves|passive|follower   change the group; joins adds a passive node, logger a logger
 //	starve <member>                                 it receives no WAL from the current leader
 //	restore-group                                   restore all members from a backup
-//	suspend|awake <member>                          freeze or resume the whole host
+//	suspend|awake <member>                          freeze or resume the whole host; a fence device then reports it as off
 //	kill-dss <member>                               kill its dssserver, which terminates the database
 //	storage <member> on|off                         its host's connection to the shared storage
 //	source stop|promote|seize|crash|failover|start|idle|busy|lag|even|cut|reach   the other cluster (Options.Source)
@@ -103,7 +103,9 @@ import (
 //
 // These commands need [ThemeTwoHosts]:
 //
-//	device <member> works|slow|fails|hangs|denies|late   its calls of the other host's device
+//	devices power|network|one-login                 they cut the power, cut only the network, or are one that allows one login
+//	device <member> works|blind|slow|fails|hangs|denies|late   its calls of the devices; blind cannot reach its own
+//	continue-by-hand <member>                       recover the store and force a failover, if the other host is off
 //	reboot <member> <duration>                      a planned stop, after which the host is off for that long
 //	kill-store-node <member>
 //	cut-link                                        between the two hosts, both ways; the client still reaches both
@@ -294,6 +296,7 @@ var verbs = map[string]verbOf{ // read-only
 	"source":  {1, 1, false, doSource}, "follow-cluster": {0, 1, false, doFollowCluster}, "partner": plain(doPartner), "promote-cluster": {0, 1, false, doPromoteCluster},
 
 	"device": onTwoHosts(2, doDevice), "reboot": onTwoHosts(2, doReboot), "kill-store-node": onTwoHosts(1, doKillStoreNode),
+	"devices": {1, 1, false, doDevices}, "continue-by-hand": onTwoHosts(1, doContinueByHand),
 	"cut-link": plain(func(c *Cluster) {
 		c.Cut("m1", "m2")
 		c.Cut("m2", "m1")

@@ -195,7 +195,7 @@ func (j *judge) byQuorum() bool { return j.quorum }
 // tolerated if the member depends on its lease but has no way to stop its server when the lease
 // expires.
 func (j *judge) excuses(m *member) bool {
-	return (!j.quorum || !m.machine.Quorum) && j.mayDouble(m)
+	return j.c.pair == nil && (!j.quorum || !m.machine.Quorum) && j.mayDouble(m)
 }
 
 // acknowledges is called before a client is told that its row is committed.

@@ -25,6 +25,9 @@ type twoHosts struct {
 	electedAt int64  // when the voters will have a leader; 0 while they cannot
 	tail      func() // commits a request that reached a log just as the majority was lost
 
+	kind          deviceKind
+	loggedInUntil int64 // the end of the last call
+
 	judge pairJudge
 }
 
@@ -40,10 +43,18 @@ type pairHost struct {
 	joining bool
 	leaving bool
 	voter   pair.Voter
+	served  bool // the manager has seen the node run etcd
+	forked  bool // it runs a store of its own, which is not simulated; see superseded
+
+	clocks       pair.Clocks
+	suspendedAt  int64
+	disconnected bool // by a device that only cuts the network
 
 	rebootAfter time.Duration // how long the host will be off after its planned stop; 0 without a reboot
 	device      deviceFault
-	calls       int         // the number of the call in progress, negated once it has ended
+	calls       int // the number of the attempt in progress, negated once it has ended
+	own         pair.OwnDevice
+	restUntil   time.Duration
 	ended       *pair.Ended // by the last confirmed power-off
 }
 
@@ -51,11 +62,20 @@ func newTwoHosts(c *Cluster) *twoHosts {
 	p := &twoHosts{c: c}
 	for i := range p.hosts {
 		p.hosts[i] = pairHost{m: c.members[i], other: &p.hosts[1-i], votes: true, knows: 2}
+		p.hosts[i].clocks.Hardware = time.Hour
 	}
 	return p
 }
 
-func (p *twoHosts) linked() bool { return !p.c.cut[0][1] && !p.c.cut[1][0] }
+func (p *twoHosts) linked() bool { return p.c.reaches(0, 1) && p.c.reaches(1, 0) }
+
+func (h *pairHost) answers() bool { return h.running && !h.suspended() }
+
+// serves reports whether the node runs etcd.
+func (h *pairHost) serves() bool { return h.answers() && !h.voter.Waits() }
+
+// superseded reports whether the node was the only voter when an operator recovered the store on the other host.
+func (h *pairHost) superseded() bool { return h.knows == 1 && !h.votes }
 
 // reachesStore reports whether a member can connect to a voter.
 func (p *twoHosts) reachesStore(i int) bool { return p.hosts[i].votes || p.linked() }
@@ -63,9 +83,9 @@ func (p *twoHosts) reachesStore(i int) bool { return p.hosts[i].votes || p.linke
 func (p *twoHosts) hasMajority() bool {
 	a, b := &p.hosts[0], &p.hosts[1]
 	if a.votes && b.votes {
-		return a.running && b.running && p.linked()
+		return a.serves() && b.serves() && p.linked()
 	}
-	return (a.votes && a.running) || (b.votes && b.running)
+	return (a.votes && a.serves()) || (b.votes && b.serves())
 }
 
 // update derives the store's state from that of the hosts and their link. It runs before every event.
@@ -75,6 +95,9 @@ func (p *twoHosts) update() {
 	}
 	c := p.c
 	p.judge.noteLink(p)
+	p.meet(&p.hosts[0])
+	p.meet(&p.hosts[1])
+	p.checkStores()
 	switch {
 	case !p.hasMajority():
 		p.electedAt = 0
@@ -87,6 +110,16 @@ func (p *twoHosts) update() {
 		c.after(p.electedAt-c.now, func() {})
 	case c.now >= p.electedAt:
 		p.elect()
+	}
+}
+
+// meet clears a node whose peer answers, unless that has a newer store.
+func (p *twoHosts) meet(h *pairHost) {
+	if h.suspended() && h.m.alive && !h.m.frozen { // a command has started or thawed its manager
+		p.c.Awake(h.m.name)
+	}
+	if h.answers() && h.other.answers() && p.linked() {
+		h.voter.Cleared = !h.superseded()
 	}
 }
 
@@ -117,10 +150,10 @@ func (p *twoHosts) keep(m *member, a *ha.Action) {
 
 // admit lets a node that is no longer a voter join again, as a new process.
 func (p *twoHosts) admit(h *pairHost) {
-	if h.votes || h.joining || !h.running || !p.linked() {
+	if h.votes || h.joining || !h.answers() || !p.linked() {
 		return
 	}
-	h.startNode()
+	h.startNode(true)
 	h.knows, h.joining = 0, true
 	run := h.run
 	p.c.after(p.c.span(h.m.i, drawMisc, 200*time.Millisecond, time.Second), func() {
@@ -128,7 +161,7 @@ func (p *twoHosts) admit(h *pairHost) {
 			return
 		}
 		h.joining = false
-		if !p.c.store.down && p.linked() && !h.leaving {
+		if !p.c.store.down && p.linked() && h.answers() && !h.leaving {
 			h.m.tell("store node becomes a voter")
 			h.votes = true
 			h.knows, h.other.knows = 2, 2
@@ -136,14 +169,15 @@ func (p *twoHosts) admit(h *pairHost) {
 	})
 }
 
-func (h *pairHost) startNode() {
+func (h *pairHost) startNode(cleared bool) {
 	h.stopNode()
-	h.running = true
+	h.running, h.voter.Cleared = true, cleared
+	h.voter, _ = h.voter.Tick(h.clocks)
 }
 
 func (h *pairHost) stopNode() {
 	h.running, h.joining = false, false
-	h.voter = pair.Voter{}
+	h.voter, h.forked = pair.Voter{}, false
 	h.run++
 }
 
@@ -154,9 +188,10 @@ func (p *twoHosts) managerStarted(m *member) {
 	}
 	h := &p.hosts[m.i]
 	if !h.running {
-		h.startNode()
+		h.startNode(false)
 	}
 	h.leaving, h.ended = false, nil
+	h.served, h.own = false, pair.OwnDevice{}
 	h.rebootAfter = 0
 	h.endCall()
 	m.later(p.c.span(m.i, drawMisc, time.Millisecond, pair.ProbeInterval), func() { p.probe(h) })
@@ -171,6 +206,7 @@ func (p *twoHosts) crashed(m *member) {
 	if h.running || m.alive {
 		p.judge.faults++
 	}
+	m.sharer.asleep = false
 	h.stopNode()
 }
 
@@ -199,8 +235,9 @@ func (p *twoHosts) leave(h *pairHost, deadline int64) {
 		if !h.leaving || !h.m.up {
 			return
 		}
-		needed := h.running && h.votes && o.running && !o.leaving
+		needed := h.serves() && h.votes && o.serves() && !o.leaving
 		switch {
+		case h.suspended():
 		case !needed || !p.linked():
 			h.stopNode()
 		case o.votes && !c.store.down:
@@ -234,14 +271,16 @@ func (p *twoHosts) probe(h *pairHost) {
 	next := func() { m.later(m.clock.span(pair.ProbeInterval), func() { p.probe(h) }) }
 	if !h.running { // the manager restarts it
 		m.later(c.span(m.i, drawMisc, 100*time.Millisecond, 3*time.Second), func() {
-			h.startNode()
+			if !h.running {
+				h.startNode(h.served)
+			}
 			next()
 		})
 		return
 	}
 	probe := pair.Probe{
-		Began: h.clock(), PeerOpen: o.running && o.votes && o.voter.Seal == 0 && p.linked(),
-		HostAnswered: h.voter.Seal != 0 && o.m.up && p.linked(),
+		Began: h.clock(), Doubts: h.voter.Doubts, PeerOpen: o.serves() && o.votes && o.voter.Seal == 0 && p.linked(),
+		HostAnswered: h.voter.Seal != 0 && o.m.up && !o.suspended() && p.linked(),
 	}
 	run := h.run
 	finish := func() {
@@ -250,7 +289,14 @@ func (p *twoHosts) probe(h *pairHost) {
 			return
 		}
 		probe.Ended, probe.Voters = h.clock(), h.knows
-		probe.Read = h.votes && !c.store.down
+		probe.Read = h.votes && !c.store.down && h.serves()
+		if !probe.Read {
+			h.tick()
+		}
+		h.served = h.serves()
+		if !h.served {
+			probe.Voters = 0
+		}
 		p.seals++
 		probe.Fresh = p.seals
 		var report pair.Report
@@ -278,12 +324,15 @@ func (p *twoHosts) continueAlone(h *pairHost, seal pair.Seal, ended pair.Ended) 
 		return
 	}
 	h.m.tell("store node continues alone")
+	h.ended = &ended
 	h.other.votes = false
 	h.knows = 1
-	h.startNode()
+	h.startNode(true)
 	p.electedAt = 0
 	p.c.StoreDown()
-	p.revoke(h, ended)
+	if ended.Revoke {
+		p.revoke(h, ended)
+	}
 }
 
 func (p *twoHosts) revoke(h *pairHost, ended pair.Ended) {
@@ -292,6 +341,9 @@ func (p *twoHosts) revoke(h *pairHost, ended pair.Ended) {
 		if s.down || !p.reachesStore(h.m.i) {
 			p.revoke(h, ended)
 			return
+		}
+		if o := h.other.m; o.db.running && o.db.role == ha.RolePrimary { // it was suspended or cut off, and rule T4 applies
+			p.c.judge.excuseHolder(o, true)
 		}
 		s.tree.Revoke(ended.Lease)
 		s.changed()

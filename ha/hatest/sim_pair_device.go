@@ -5,23 +5,33 @@ package hatest
 
 import (
 	"errors"
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/pair"
 )
 
-// This file simulates the devices with which two hosts power each other off, and checks their use.
+// This file simulates the devices with which two hosts fence each other, and the managers' calls of them.
 
 const deviceTimeout = 2 * time.Second
 
-// deviceFault is how a member's calls to the other host's device behave.
+// deviceKind is what both hosts' devices are.
+type deviceKind uint8
+
+const (
+	devicesCutPower   deviceKind = iota
+	devicesCutNetwork            // a host that is reported as off keeps running, and can still call the devices
+	devicesShareLogin            // one device switches the power of both hosts, and refuses a second login
+)
+
+var deviceKindNames = [...]string{"power", "network", "one-login"} // read-only
+
+// deviceFault is how a member's calls to the devices behave.
 type deviceFault uint8
 
 const (
 	deviceWorks  deviceFault = iota
+	deviceBlind              // the host cannot reach its own device, unless that only cuts the network
 	deviceSlow               // a call takes up to its timeout
 	deviceFails              // it has no effect, and reports that at once
 	deviceHangs              // it has no effect, and times out
@@ -29,74 +39,191 @@ const (
 	deviceLate               // it takes effect after its timeout
 )
 
-var deviceFaultNames = [...]string{"works", "slow", "fails", "hangs", "denies", "late"} // read-only
+var deviceFaultNames = [...]string{"works", "blind", "slow", "fails", "hangs", "denies", "late"} // read-only
 
-// endCall makes the manager ignore the result of its last call.
+// endCall makes the manager ignore the result of its last attempt.
 func (h *pairHost) endCall() { h.calls = -max(h.calls, -h.calls) }
 
 func (h *pairHost) rank() pair.Rank { return pair.RankOf(h.m.view.Cluster, h.m.name) }
 
-// decide makes the call that a report asks for.
+// pairAttempt is a manager's attempt to continue without the other host.
+type pairAttempt struct {
+	number int
+	report pair.Report
+	ended  pair.Ended
+	began  time.Duration
+	// peerAnswered is true once the other host's device has answered.
+	peerAnswered bool
+}
+
+// decide begins the attempt that a report asks for.
 func (p *twoHosts) decide(h *pairHost, report pair.Report) {
 	c, m := p.c, h.m
 	if report.Works && !c.chance(m.i, drawMisc, 2) { // otherwise the result has overtaken the cancellation
 		h.endCall()
 	}
-	call, timeout := pair.Decide(report, h.rank(), deviceTimeout)
-	if call == pair.CallNone || h.calls > 0 {
+	if report.Works || h.calls > 0 {
+		return
+	}
+	steps := pair.Decide(pair.Situation{Report: report, Rank: h.rank(), Own: h.own, Timeout: deviceTimeout, Resting: h.clock() < h.restUntil})
+	if len(steps) == 0 {
 		return
 	}
 	h.calls = 1 - h.calls
-	number, ended := h.calls, pair.EndedBy(m.view.Cluster, h.other.m.name)
-	if call == pair.CallPowerOff {
-		m.tell("asks the device to power off %s", h.other.m.name)
-	}
-	took := c.span(m.i, drawHook, 20*time.Millisecond, 400*time.Millisecond)
-	if h.device == deviceSlow {
-		took = c.span(m.i, drawHook, deviceTimeout/2, deviceTimeout*95/100)
-	}
-	effect, limit := c.span(m.i, drawHook, 0, time.Duration(took)), m.clock.span(timeout)
-	confirms := h.device <= deviceSlow && took < limit
-	if h.device == deviceLate {
-		effect += limit
-	}
-	if h.device == deviceLate || h.device == deviceHangs {
-		took = limit
-	}
-	wasOff := false
-	if h.device != deviceFails && h.device != deviceHangs {
-		c.after(effect, func() { // the request is on its way, even if its sender is gone
-			if call == pair.CallPowerOff {
-				p.powerOff(h.other)
-			}
-			wasOff = !h.other.m.up
-		})
-	}
-	m.later(min(took, limit), func() {
-		if h.calls != number {
+	p.step(h, &pairAttempt{number: h.calls, report: report, ended: pair.EndedBy(m.view.Cluster, h.other.m.name), began: h.clock()}, steps)
+}
+
+// step makes the next call of an attempt.
+func (p *twoHosts) step(h *pairHost, a *pairAttempt, steps []pair.Step) {
+	step := steps[0]
+	p.call(h, step, func(power pair.Power) {
+		if h.calls != a.number {
 			return
 		}
-		h.endCall()
-		if confirms && wasOff {
-			m.tell("the device confirms that %s is off", h.other.m.name)
-			h.ended = &ended
-			p.continueAlone(h, report.Seal, ended)
+		if step.Call != pair.CallQueryOwn {
+			a.peerAnswered = power != pair.PowerUnknown
+		} else if power != pair.PowerUnknown || a.peerAnswered {
+			h.own = h.own.After(power)
+		}
+		if step.Disarms(power) {
+			h.m.tell("its own device reports that it is off")
+			h.voter = h.voter.Disarm()
+		}
+		switch {
+		case !step.Passes(power):
+			h.endCall()
+			h.restUntil = h.clock() + pair.Rest(h.clock()-a.began, deviceTimeout)
+		case len(steps) > 1:
+			p.step(h, a, steps[1:])
+		default:
+			h.endCall()
+			p.proceed(h, a)
 		}
 	})
 }
 
-func (p *twoHosts) powerOff(h *pairHost) {
-	if !h.m.up {
+// proceed passes a confirmation to the store node.
+func (p *twoHosts) proceed(h *pairHost, a *pairAttempt) {
+	h.tick()
+	switch {
+	case a.report.Seal != 0:
+		h.m.tell("the device confirms that %s is off", h.other.m.name)
+		p.continueAlone(h, a.report.Seal, a.ended)
+	case a.report.Wait != 0 && h.voter.MayStart(a.report.Wait) == nil:
+		h.m.tell("store node starts, because %s is off", h.other.m.name)
+		h.voter.Cleared = true
+	default:
+		h.restUntil = h.clock() + pair.Rest(h.clock()-a.began, deviceTimeout)
+	}
+}
+
+// call makes one call of a device, and passes the answer to done.
+func (p *twoHosts) call(h *pairHost, step pair.Step, done func(pair.Power)) {
+	c, m := p.c, h.m
+	target, fault := h.other, h.device
+	if step.Call == pair.CallQueryOwn {
+		target = h
+	}
+	if fault == deviceBlind && target == h && p.kind != devicesCutNetwork {
+		fault = deviceHangs
+	}
+	if step.Call == pair.CallPowerOff {
+		m.tell("asks the device to power off %s", target.m.name)
+	}
+	took, effect := p.timing(m, step.Call, fault)
+	limit := m.clock.span(step.Timeout)
+	if fault == deviceLate {
+		effect += limit
+	}
+	if fault == deviceLate || fault == deviceHangs {
+		took = limit
+	}
+	if p.kind == devicesShareLogin && c.now < p.loggedInUntil {
+		m.tell("the device refuses a second login")
+		m.later(int64(20*time.Millisecond), func() { done(pair.PowerUnknown) })
 		return
 	}
-	h.m.tell("is powered off by its device")
-	p.judge.poweredOff(p, h)
-	faults := p.judge.faults
-	p.c.Crash(h.m.name)
-	p.judge.faults = faults
-	if p.c.healed {
-		p.c.after(int64(time.Second), h.m.boot)
+	if fault != deviceHangs {
+		p.loggedInUntil = c.now + min(took, limit)
 	}
+	answers := fault <= deviceSlow && took < limit
+	power := pair.PowerUnknown
+	if fault != deviceFails && fault != deviceHangs {
+		c.after(effect, func() { // the request is on its way, even if its sender is gone
+			if step.Call == pair.CallPowerOff {
+				p.powerOff(target)
+			}
+			if answers {
+				power = p.powerOf(target)
+			}
+		})
+	}
+	m.later(min(took, limit), func() { done(power) })
+}
+
+// timing returns how long a call takes, and after how long it takes effect.
+func (p *twoHosts) timing(m *member, call pair.Call, fault deviceFault) (took, effect int64) {
+	c := p.c
+	if p.kind == devicesShareLogin { // about the slowest device that passes the check
+		took = c.span(m.i, drawHook, deviceTimeout/7, deviceTimeout/pair.QueriesPerTimeout*95/100)
+		if call == pair.CallPowerOff {
+			took *= pair.QueriesPerTimeout
+		}
+		return took, took / 2
+	}
+	took = c.span(m.i, drawHook, 20*time.Millisecond, 400*time.Millisecond)
+	if fault == deviceSlow {
+		took = c.span(m.i, drawHook, deviceTimeout/2, deviceTimeout*95/100)
+	}
+	return took, c.span(m.i, drawHook, 0, time.Duration(took))
+}
+
+// powerOf returns what a host's device reports.
+func (p *twoHosts) powerOf(h *pairHost) pair.Power {
+	off := !h.m.up || h.suspended()
+	if p.kind == devicesCutNetwork {
+		off = h.disconnected
+	}
+	if off {
+		return pair.PowerOff
+	}
+	return pair.PowerOn
+}
+
+// powerOff does nothing to a host that is reported as off, so a suspended machine keeps its memory.
+func (p *twoHosts) powerOff(h *pairHost) {
+	if p.powerOf(h) == pair.PowerOff {
+		return
+	}
+	p.judge.poweredOff(p, h)
+	if p.kind == devicesCutNetwork {
+		h.m.tell("is cut off by its device")
+		h.disconnected = true
+	} else {
+		h.m.tell("is powered off by its device")
+		faults := p.judge.faults
+		p.c.Crash(h.m.name)
+		p.judge.faults = faults
+	}
+	if p.c.healed {
+		p.c.after(int64(time.Second), func() {
+			p.reconnect(h)
+			h.m.boot()
+		})
+	}
+}
+
+// reconnect restarts a host that its device has cut off, and connects it again.
+func (p *twoHosts) reconnect(h *pairHost) {
+	if h.disconnected {
+		p.c.Crash(h.m.name)
+		h.disconnected = false
+	}
+}
+
+// cutsLink reports whether a device keeps the hosts from reaching each other.
+func (p *twoHosts) cutsLink() bool {
+	return p != nil && (p.hosts[0].disconnected || p.hosts[1].disconnected)
 }
 
 // fence executes ha.ActFence.
@@ -114,55 +241,6 @@ func (p *twoHosts) fence(m *member, a *ha.Action) error {
 	return nil
 }
 
-// pairJudge checks rules T2 and T3.
-type pairJudge struct {
-	faults   int       // all but those of the devices
-	broken   bool      // the link has failed
-	late     bool      // a device has been able to act after its timeout
-	flawed   bool      // a device has had a fault other than slowness
-	first    *pairHost // the primary when the link failed, if both hosts agreed on that and were armed
-	switched [2]bool
-}
-
-func (j *pairJudge) noteLink(p *twoHosts) {
-	if j.broken != p.linked() {
-		return
-	}
-	j.broken = !j.broken
-	if !j.broken {
-		return
-	}
-	j.faults++
-	for i := range p.hosts {
-		h := &p.hosts[i]
-		agreed := h.rank() == pair.RankFirst && h.other.rank() != pair.RankFirst
-		if agreed && h.voter.Armed && h.m.machine.State == ha.StatePrimary {
-			j.first = h
-		}
-	}
-}
-
-func (j *pairJudge) poweredOff(p *twoHosts, h *pairHost) {
-	j.switched[h.m.i] = true
-	// In quorum mode, a standby that has lost its stream can win an election as soon as the link is back.
-	onlyLinkFailed := j.faults == 1 && j.first != nil && !p.c.judge.byQuorum()
-	switch {
-	case j.faults == 0:
-		p.c.judge.fail("T3: %s is powered off, although nothing has failed", h.m.name)
-	case onlyLinkFailed && !j.late && j.switched[h.other.m.i]:
-		p.c.judge.fail("T2: both hosts are powered off after a failure of their link")
-	case onlyLinkFailed && !j.flawed && j.first == h:
-		p.c.judge.fail("T2: the primary %s is powered off after a failure of the link", h.m.name)
-	}
-}
-
-// noteFault counts a fault of a manager or a server.
-func (p *twoHosts) noteFault() {
-	if p != nil {
-		p.judge.faults++
-	}
-}
-
 // healDevices is part of [Cluster.HealAll].
 func (p *twoHosts) healDevices() {
 	if p == nil {
@@ -170,40 +248,6 @@ func (p *twoHosts) healDevices() {
 	}
 	for i := range p.hosts {
 		p.hosts[i].device = deviceWorks
+		p.reconnect(&p.hosts[i])
 	}
-}
-
-// onTwoHosts returns a command that needs such a cluster.
-func onTwoHosts(args int, do func(p *twoHosts, m *member, arg string) error) verbOf {
-	return verbOf{args, args, true, func(c *Cluster, a []string) error {
-		if c.pair == nil {
-			return errors.New("the store does not run on two hosts")
-		}
-		return do(c.pair, c.member(ha.MemberID(a[0])), a[1])
-	}}
-}
-
-func doDevice(p *twoHosts, m *member, name string) error {
-	i := slices.Index(deviceFaultNames[:], name)
-	if i < 0 {
-		return fmt.Errorf("unknown behaviour %q", name)
-	}
-	m.tell("its call of the other host's device: %s", name)
-	fault, j := deviceFault(i), &p.judge
-	p.hosts[m.i].device = fault
-	j.flawed, j.late = j.flawed || fault > deviceSlow, j.late || fault == deviceLate
-	return nil
-}
-
-func doReboot(p *twoHosts, m *member, duration string) error {
-	off, err := time.ParseDuration(duration)
-	if err == nil {
-		p.reboot(m, max(off, time.Millisecond))
-	}
-	return err
-}
-
-func doKillStoreNode(p *twoHosts, m *member, _ string) error {
-	p.killStoreNode(m)
-	return nil
 }

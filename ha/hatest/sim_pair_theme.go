@@ -32,9 +32,10 @@ func pairOptions(o Options, seed uint64) Options {
 
 // pairTheme adds one or two short stories. The faults end with the last step.
 func (g *generator) pairTheme() {
+	g.add(0, "devices %s", g.pick("power", "power", "power", "network", "one-login"))
 	for _, name := range []string{"m1", "m2"} {
 		if g.oneIn(2) {
-			g.add(0, "device %s %s", name, g.pick("slow", "slow", "slow", "fails", "hangs", "denies", "late"))
+			g.add(0, "device %s %s", name, g.pick("blind", "slow", "slow", "slow", "fails", "hangs", "denies", "late"))
 		}
 	}
 	at := g.pairStory(g.between(time.Second, 2*time.Second))
@@ -55,10 +56,10 @@ func (g *generator) pairStory(at time.Duration) time.Duration {
 		one, other = other, one
 	}
 	cut := g.pick("cut-link", "cut m1 m2", "cut m2 m1")
-	switch g.below(9) {
+	switch g.below(13) {
 	case 0: // the link fails, in some schedules for long enough that each host has a turn
 		g.add(at, "%s", cut)
-		after(0, 6*time.Second)
+		after(0, 10*time.Second)
 	case 1: // the link fails intermittently
 		for range 2 + g.below(2) {
 			g.add(after(0, time.Second), "%s", cut)
@@ -95,6 +96,28 @@ func (g *generator) pairStory(at time.Duration) time.Duration {
 	case 7: // a fault interrupts planned work
 		g.add(at, "%s", g.pick("switchover", "reboot "+one+" 1s", "pause"))
 		g.add(after(0, 700*time.Millisecond), "%s", g.pick(cut, "crash "+one, "crash "+other))
+	case 8, 9: // a host is suspended, and resumes with or without its link
+		if g.oneIn(3) {
+			g.add(at, "%s", cut)
+		}
+		g.add(after(0, time.Second), "suspend %s", one)
+		if g.oneIn(4) {
+			g.add(at+g.between(0, 3*time.Second), "%s", g.pick("suspend "+other, "crash "+other))
+		}
+		after(shortestSuspension, 5*time.Second)
+		if !g.oneIn(3) {
+			g.add(at, "%s", cut)
+		}
+		g.add(at, "awake all")
+		after(0, 8*time.Second)
+	case 10, 11: // the survivor is lost too, an operator continues on the other host, and the survivor boots
+		g.add(at, "%s", g.pick("cut-link", "crash "+other, "reboot "+other+" 2s"))
+		g.add(after(2*time.Second, 4*time.Second), "crash %s", one)
+		g.add(after(0, time.Second), "restart %s", other)
+		g.add(after(0, time.Second), "continue-by-hand %s", other)
+		g.add(after(0, 3*time.Second), "%s", g.pick(cut, cut, "heal"))
+		g.add(at, "restart %s", one)
+		after(0, 3*time.Second)
 	default: // a process fails
 		g.add(at, "%s %s", g.pick("kill-node", "kill-store-node", "freeze", "kill-server"), one)
 		g.add(after(0, 5*time.Second), "%s", g.pick(cut, "crash "+other, "kill-store-node "+one, "restart "+one))

@@ -175,7 +175,8 @@ const (
 	// and cuts the power of hosts that run without fsync.
 	ThemeData = numThemes + 5
 	// ThemeTwoHosts runs two members whose hosts also run the store, and fence each other. Links fail in one or
-	// both directions, devices are slow or fail, and both hosts reboot. [ThemeOf] does not choose it.
+	// both directions, devices are slow, fail or only cut the network, hosts reboot or are suspended, and an operator continues by hand.
+	// [ThemeOf] does not choose it.
 	ThemeTwoHosts = numThemes + 6
 	// ThemeElectedData restores, empties and exchanges data directories in a DCF group or on shared storage.
 	// [ThemeOf] does not choose it.

@@ -459,6 +459,7 @@ func (c *Cluster) Suspend(name ha.MemberID) {
 	if m := c.member(name); m != nil && m.up && !m.sharer.asleep {
 		m.tell("the host freezes")
 		m.sharer.asleep = true
+		c.pair.suspends(m)
 		c.HangServer(name)
 		c.Freeze(name)
 	}
@@ -469,6 +470,7 @@ func (c *Cluster) Awake(name ha.MemberID) {
 	if m := c.member(name); m != nil && m.sharer.asleep {
 		m.tell("the host goes on")
 		m.sharer.asleep = false
+		c.pair.resumes(m)
 		c.WakeServer(name)
 		c.Thaw(name)
 	}

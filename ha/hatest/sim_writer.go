@@ -96,6 +96,7 @@ func (w *writer) acknowledged(m *member, row int32) {
 		w.c.judge.groupAcknowledges(m, row)
 	} else {
 		w.c.judge.acknowledges(m)
+		w.c.pair.acknowledges(m, row)
 	}
 	if !w.c.reaches(m.i, atClient) || w.rows[row].acked {
 		return

@@ -213,6 +213,9 @@ func launchStore(ctx context.Context, c *Config, log *zap.Logger) (control.Proce
 	if err != nil {
 		return nil, err
 	}
+	if c.pairPeer() != "" {
+		ctx = pair.WithDevices(ctx)
+	}
 	return c.StoreLauncher.Launch(ctx, cfg, log)
 }
 

@@ -28,7 +28,7 @@ type Fence struct {
 	Options map[string]string `json:"options,omitempty" yaml:"options,omitempty"`
 	// Secrets are options such as password, each given as {file: PATH} or {env: NAME}.
 	Secrets map[string]Secret `json:"secrets,omitempty" yaml:"secrets,omitempty"`
-	// Timeout limits a power-off together with its confirmation, and each check of a device. With two hosts, it is also how long
+	// Timeout limits a power-off together with its confirmation, and each check of a device. With two hosts, it also determines how long
 	// the standby lets the primary go first. During a promotion, settings.switchoverLimit also applies. Default 15 s.
 	Timeout ha.Duration `json:"timeout,omitempty" yaml:"timeout,omitempty"`
 	// Hosts has one entry for each member.

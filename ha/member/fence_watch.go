@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -24,15 +25,16 @@ type fenceWatch struct {
 	config func() *Config
 	node   localNode
 	check  func(context.Context, *ha.MemberReport) error
+	outage *atomic.Bool // see survivor; may be nil
 }
 
-func newFenceWatch(devices *fenceDevices, node localNode) fenceWatch {
+func newFenceWatch(devices *fenceDevices, node localNode, outage *atomic.Bool) fenceWatch {
 	check := func(ctx context.Context, m *ha.MemberReport) error {
 		status, _ := node.Cluster() // without it, the default settings apply
 		limit := devices.config().Fence.limit(status.Settings)
 		return devices.check(ctx, m.Name, limit, func() bool { return acceptsConnections(ctx, m.Status.Address) })
 	}
-	return fenceWatch{config: devices.config, node: node, check: check}
+	return fenceWatch{config: devices.config, node: node, check: check, outage: outage}
 }
 
 // deviceRecord is the result of the latest checks of a device.
@@ -82,7 +84,8 @@ func (w fenceWatch) mayHaveToFence(m *ha.MemberReport) bool {
 // refresh checks a device if that is due.
 func (w fenceWatch) refresh(ctx context.Context, m *ha.MemberReport, last deviceRecord) deviceRecord {
 	c := w.config()
-	if c == last.config && time.Now().Before(last.due) {
+	devicesNeeded := w.outage != nil && w.outage.Load()
+	if devicesNeeded || (c == last.config && time.Now().Before(last.due)) {
 		return last
 	}
 	err := w.check(ctx, m)

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -105,7 +106,7 @@ func awaitRelease(ctx context.Context, c *Config) (inplace.Journal, error) {
 	return hold(ctx, c, j, leftovers)
 }
 
-// hold runs the store node and the agent without a Member.
+// hold runs the store node, the survivor and the agent without a Member.
 func hold(ctx context.Context, c *Config, j inplace.Journal, leftovers bool) (_ inplace.Journal, err error) {
 	log, err := NewLogger(c.Log)
 	if err != nil {
@@ -124,10 +125,18 @@ func hold(ctx context.Context, c *Config, j inplace.Journal, leftovers bool) (_ 
 	if c.loop.waits != nil {
 		c.loop.waits(log.Logger)
 	}
+	config := func() *Config { return c }
+	var pairing sync.WaitGroup
+	held, release := context.WithCancel(ctx)
+	pairing.Go(func() {
+		newSurvivor(config, newFenceDevices(config), store, func() bool { return true }, log.Logger).run(held)
+	})
 	agent := c.restoreAgent(store, j, log.Logger)
 	if agent.Hold(ctx, leftovers) != nil {
 		err = errStoppedWhileHeld
 	}
+	release()
+	pairing.Wait()
 	if node != nil {
 		if err != nil {
 			err = errors.Join(err, node.Stop(context.WithoutCancel(ctx)))

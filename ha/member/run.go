@@ -51,8 +51,8 @@ type Member struct {
 	takenOver chan struct{}           // closed when tookOver is set
 	observer  atomic.Pointer[ha.Node] // answers health checks after a hand-back; nil until then
 
-	storeNode  control.Process // nil with an external etcd
-	pairFencer *pairFencer
+	storeNode control.Process // nil with an external etcd
+	survivor  *survivor
 
 	life        context.Context // for the goroutines that run beside the node
 	end         context.CancelFunc
@@ -143,6 +143,8 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if m.storeNode, err = launchStore(ctx, &cfg, m.log.Logger); err != nil {
 		return nil, err
 	}
+	m.survivor = newSurvivor(m.Config, m.fencer, store, m.inCharge, m.log.Logger)
+	m.workers.Go(func() { m.survivor.run(m.life) }) // the store may not start without it
 	if err := checkDottedName(ctx, &cfg, store); err != nil {
 		return nil, err
 	}
@@ -171,14 +173,14 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.asker, _ = node.Pledges.(*asker)
 	m.address = node.ManagerAddress
 	node.Hook = hook(m.Config) // picks up reloads
-	m.pairFencer = &pairFencer{powerDevice: m.fencer}
-	node.Fencer = cfg.fencer(m.pairFencer)
+	node.Fencer = cfg.fencer(m.survivor.fencer)
 	checker := m.newDataChecker(store)
 	node.CheckData, node.CheckSource = checker.State, m.checkSource(store, checker)
 	m.copyServerLog()
 	if m.node, err = m.startNode(ctx, node); err != nil {
 		return nil, err
 	}
+	m.survivor.reports.Store(&pairReports{warn: m.node.Warn, setFences: m.node.SetStoreFences})
 	m.startWorkers(&cfg, store, oerr == nil && found.Data == ha.DataPresent)
 	m.workers.Go(func() { checker.Run(m.life, m.lastPrimary) })
 	if oerr == nil && found.Running {

@@ -3,125 +3,159 @@
 
 package pair
 
-import (
-	"slices"
-	"time"
+import "time"
 
-	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/dcs"
-)
-
-// Rank says in which turns a member may power off a host that is still on.
-type Rank uint8
-
-// The ranks. A member with any of them continues alone if the other host is already off.
-const (
-	RankUnknown Rank = iota // never: the manager has not read the records
-	RankPaused              // never: an operator has suspended automatic changes
-	RankUnfit               // never: the member would not be promoted, so the cluster would only lose its primary's host
-	RankFirst
-	RankSecond
-)
-
-// RankOf returns a member's rank according to the last records that it has read, which may be nil.
-func RankOf(c *ha.Cluster, me ha.MemberID) Rank {
-	if c == nil || c.Reign.Term == 0 {
-		return RankUnknown
-	}
-	first := c.Reign.Holder
-	if c.Reign.Released && c.Reign.To != "" {
-		first = c.Reign.To // it may have taken the grant already
-	}
-	switch {
-	case c.Paused() && !c.Pause.Automatic:
-		return RankPaused
-	case first == me:
-		return RankFirst
-	case !couldSucceed(c, c.Member(me)):
-		return RankUnfit
-	}
-	return RankSecond
-}
-
-// couldSucceed is false if the records already show that a standby would not replace the primary without an operator.
-func couldSucceed(c *ha.Cluster, m *ha.Member) bool {
-	needsOperator := c.Paused() || c.Settings.Approve || c.Settings.Fencing == ha.FenceStopped
-	if m == nil || needsOperator || m.Down() {
-		return false
-	}
-	wroteAlone := slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool { return r.Degraded && r.Primary != m.Name })
-	return !wroteAlone && m.Status.Data == ha.DataPresent && !m.Status.Tags.NeverPromote
-}
-
-// Call is a request to the other host's device.
+// Call is a request to a device.
 type Call uint8
 
 // The calls.
 const (
-	CallNone     Call = iota
-	CallQuery         // ask whether the host is off
-	CallPowerOff      // power it off, and confirm that
+	CallQuery    Call = iota + 1 // ask whether the other host is off
+	CallPowerOff                 // power it off, and confirm that
+	CallQueryOwn                 // ask whether this host is off
 )
+
+// Power is a device's answer.
+type Power uint8
+
+// The answers. After an error or a timeout, the power is unknown.
+const (
+	PowerUnknown Power = iota
+	PowerOn
+	PowerOff
+)
+
+// Step is one call of an attempt to continue without the other host. The attempt succeeds if all its steps pass.
+type Step struct {
+	Call    Call
+	Timeout time.Duration
+	// Optional is true if the step passes without an answer.
+	Optional bool
+}
+
+// Passes reports whether the attempt continues after an answer.
+func (s Step) Passes(p Power) bool {
+	switch {
+	case p == PowerUnknown:
+		return s.Optional
+	case s.Call == CallQueryOwn:
+		return p == PowerOn
+	}
+	return p == PowerOff
+}
+
+// Disarms reports whether an answer shows that this host is fenced, as by a device that only cuts the network.
+func (s Step) Disarms(p Power) bool { return s.Call == CallQueryOwn && p == PowerOff }
+
+// OwnDevice is what a manager knows of its own host's device. Some hosts cannot reach theirs, because the management
+// controller shares their network port.
+type OwnDevice struct{ failures int }
+
+// After returns the knowledge after a query. A failure may be passed only if the other host's device has just answered.
+func (o OwnDevice) After(p Power) OwnDevice {
+	if p != PowerUnknown {
+		return OwnDevice{}
+	}
+	return OwnDevice{failures: o.failures + 1}
+}
+
+// Unreachable reports whether the device has failed so often that the manager no longer waits for it.
+func (o OwnDevice) Unreachable() bool { return o.failures >= 3 }
+
+// Situation is the input of [Decide].
+type Situation struct {
+	Report  Report
+	Rank    Rank
+	Own     OwnDevice
+	Timeout time.Duration // of a device; it must be the same on both hosts
+	Resting bool          // the time that [Rest] returned after the last attempt has not passed
+}
 
 // The hosts take turns, because two requests that overlap can power off both. A turn is a window in which a request may begin,
 // the device's timeout, and a gap for the difference between the hosts' measures of the silence.
 const (
 	firstTurn = 1500 * time.Millisecond
-	window    = 1500 * time.Millisecond
+	opening   = 1500 * time.Millisecond // the part of the window in which the first request begins
 	gap       = 1500 * time.Millisecond
 	// minQuery is the shortest time in which a device is expected to answer.
 	minQuery = time.Second
+	// minRest is longer than the pause between two probes that fail.
+	minRest = 1500 * time.Millisecond
+	// QueriesPerTimeout is how many queries fit into the timeout of a device that passes its check. A power-off needs as many.
+	QueriesPerTimeout = 4
 )
 
-// Decide returns the next call and its timeout. The caller has no call in progress. The device's timeout must be
-// the same on both hosts.
-func Decide(r Report, rank Rank, timeout time.Duration) (Call, time.Duration) {
-	if r.Seal == 0 {
-		return CallNone, 0
+// Rest returns how long a manager sends no query after an attempt of the given duration. Some devices allow one
+// login at a time, and the pause lets the other host's request in.
+//
+// For example, a query takes 3 s, and the timeout is 15 s. The device is then free for 12 s.
+func Rest(took, timeout time.Duration) time.Duration {
+	return max(minRest, min(QueriesPerTimeout*took, timeout))
+}
+
+// Decide returns the steps of the next attempt, or nil. The caller has no attempt in progress.
+//
+// For example, with a timeout of 15 s, a window lasts 5.25 s and a turn 21.75 s. The primary may begin a power-off after
+// 1.5 to 6.75 s of silence, the standby after 23.25 to 28.5 s, the primary again after 45 to 50.25 s, and so on. The last
+// 3.75 s of a window are for repeating a request that a query has blocked.
+func Decide(s Situation) []Step {
+	query := s.Timeout / QueriesPerTimeout
+	switch r := s.Report; {
+	case r.Wait != 0:
+		return s.query(s.Timeout, Step{Call: CallQueryOwn, Timeout: query, Optional: true})
+	case !r.Works && !r.Armed && !s.Resting:
+		return []Step{{Call: CallQuery, Timeout: s.Timeout}} // only for the operator; without a seal, the attempt has no effect
+	case r.Seal == 0:
+		return nil
 	}
-	if rank != RankFirst && rank != RankSecond {
-		return CallQuery, timeout
+	// This query comes last, so that of two hosts that cut each other off, at least one finds itself off.
+	confirm := Step{Call: CallQueryOwn, Timeout: s.Timeout}
+	if s.Rank != RankFirst && s.Rank != RankSecond {
+		return s.query(s.Timeout, confirm)
 	}
-	turn := window + timeout + gap
+	window := opening + query
+	opens := nextWindow(s.Report.Silent, s.Rank, window, window+s.Timeout+gap)
+	wait := opens - s.Report.Silent
+	switch {
+	case wait >= minQuery:
+		return s.query(min(wait, s.Timeout), confirm) // a slow answer must not use up the window
+	case wait > 0:
+		return nil
+	}
+	powerOff := Step{Call: CallPowerOff, Timeout: s.Timeout}
+	switch {
+	case s.Own.Unreachable():
+		return []Step{powerOff}
+	case opens == firstTurn || -wait >= opening:
+		return []Step{powerOff, confirm}
+	}
+	// The other host has had a turn, and may have cut this one off.
+	return []Step{{Call: CallQueryOwn, Timeout: query, Optional: true}, powerOff, confirm}
+}
+
+// query returns an attempt that succeeds only if the other host is already off.
+func (s Situation) query(timeout time.Duration, own Step) []Step {
+	switch {
+	case s.Resting:
+		return nil
+	case s.Own.Unreachable():
+		return []Step{{Call: CallQuery, Timeout: timeout}}
+	}
+	return []Step{{Call: CallQuery, Timeout: timeout}, own}
+}
+
+// nextWindow returns the silence at which a member's present or next window opens.
+func nextWindow(silent time.Duration, rank Rank, window, turn time.Duration) time.Duration {
 	opens := firstTurn
 	if rank == RankSecond {
 		opens += turn
 	}
-	if r.Silent >= opens {
-		opens += (r.Silent - opens) / (2 * turn) * (2 * turn)
+	round := 2 * turn
+	if silent >= opens {
+		opens += (silent - opens) / round * round
 	}
-	if r.Silent >= opens+window {
-		opens += 2 * turn
+	if silent >= opens+window {
+		opens += round
 	}
-	switch wait := opens - r.Silent; {
-	case wait <= 0:
-		return CallPowerOff, timeout
-	case wait >= minQuery:
-		return CallQuery, min(wait, timeout) // a slow answer must not use up the window
-	}
-	return CallNone, 0
+	return opens
 }
-
-// Ended is what a power-off ends. It must come from records that were read before the device was called, because the
-// host may have restarted since.
-type Ended struct {
-	Member ha.MemberID
-	Lease  dcs.LeaseID // of the member's session; 0 if none is known
-	Term   ha.Term     // the latest term
-}
-
-// EndedBy returns what a power-off of a member's host would end, according to records that may be nil.
-func EndedBy(c *ha.Cluster, name ha.MemberID) Ended {
-	if c == nil {
-		return Ended{}
-	}
-	e := Ended{Member: name, Term: c.Reign.Term}
-	if m := c.Member(name); m != nil && m.Alive() {
-		e.Lease = m.Lease
-	}
-	return e
-}
-
-// Covers reports whether a promotion needs no second call of the device. A restarted host needs a new term to accept
-// writes, and has had none if the promotion's term is the next.
-func (e Ended) Covers(info ha.FenceInfo) bool { return e.Member == info.Old && info.Term == e.Term+1 }

@@ -4,6 +4,7 @@
 package pair_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -28,7 +29,7 @@ func TestArmingAndSealing(t *testing.T) {
 		"the peer is back":           {[]pair.Probe{agreed, lost, {Voters: 2, Read: true}}, true, 0},
 		"the own disk has failed":    {[]pair.Probe{agreed, {Voters: 2}}, true, 0},
 	} {
-		var v pair.Voter
+		v := pair.Voter{Cleared: true}
 		for _, p := range c.probes {
 			v, _ = v.After(p)
 		}
@@ -64,9 +65,14 @@ func TestTurnsDoNotOverlap(t *testing.T) {
 		var turns []pair.Rank
 		for silent := time.Duration(0); silent < 10*time.Minute; silent += 50 * time.Millisecond {
 			for rank := range pair.RankSecond + 1 {
-				call, limit := pair.Decide(pair.Report{Seal: 1, Silent: silent}, rank, timeout)
-				if call != pair.CallPowerOff {
+				steps := pair.Decide(pair.Situation{Report: pair.Report{Armed: true, Seal: 1, Silent: silent}, Rank: rank, Timeout: timeout})
+				i := slices.IndexFunc(steps, func(s pair.Step) bool { return s.Call == pair.CallPowerOff })
+				if i < 0 {
 					continue
+				}
+				var limit time.Duration
+				for _, s := range steps[:i+1] {
+					limit += s.Timeout
 				}
 				if rank != last && silent < busyUntil {
 					t.Fatalf("timeout %v: rank %d begins at %v, while the other request may last until %v", timeout, rank, silent, busyUntil)
@@ -74,7 +80,7 @@ func TestTurnsDoNotOverlap(t *testing.T) {
 				if rank != last {
 					turns = append(turns, rank)
 				}
-				last, busyUntil = rank, silent+limit+time.Second
+				last, busyUntil = rank, max(busyUntil, silent+limit+time.Second)
 			}
 		}
 		if len(turns) < 4 || turns[0] != pair.RankFirst || turns[1] != pair.RankSecond {
@@ -111,6 +117,20 @@ func TestPowerOffCoversOnlyTheNextTerm(t *testing.T) {
 	for info, want := range map[ha.FenceInfo]bool{{Old: "m1", Term: 4}: true, {Old: "m1", Term: 5}: false, {Old: "m3", Term: 4}: false} {
 		if got := ended.Covers(info); got != want {
 			t.Errorf("a power-off of m1 in term 3 covers %+v: %t, want %t", info, got, want)
+		}
+	}
+}
+
+func TestLeaseOfAnAsynchronousPrimaryIsNotRevoked(t *testing.T) {
+	for _, c := range []struct {
+		k      int
+		lost   ha.MemberID
+		revoke bool
+	}{{1, "m1", true}, {0, "m1", false}, {0, "m2", true}} {
+		records := &ha.Cluster{Reign: ha.Reign{Term: 3, Holder: "m1"}, Members: []ha.Member{{Name: c.lost, Lease: 9, SessionRev: 1}}}
+		records.Settings.Durability.K = c.k
+		if got := pair.EndedBy(records, c.lost); got.Revoke != c.revoke || got.Lease != 9 {
+			t.Errorf("with k = %d, a power-off of %s ends %+v, want lease 9 and Revoke = %t", c.k, c.lost, got, c.revoke)
 		}
 	}
 }

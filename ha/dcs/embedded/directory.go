@@ -61,6 +61,8 @@ type identity struct {
 	CloneOf string `json:"cloneOf,omitempty"`
 	// LeftTo is the only voter after this node has left a store of two.
 	LeftTo string `json:"leftTo,omitempty"`
+	// Doubts is set if the node has exited because the other of two hosts may have taken over.
+	Doubts bool `json:"doubts,omitempty"`
 }
 
 // readIdentity returns the node's identity, and reports whether there is data to start from. If the

@@ -56,6 +56,9 @@ func (n *node) checkHealth(ctx context.Context, s *etcdserver.EtcdServer) {
 				id.Failures = 0
 			})
 		}
+		if err == nil {
+			err = n.outrankPeer()
+		}
 		if err != nil {
 			wait.For(ctx, retryInterval)
 			continue
@@ -82,6 +85,7 @@ func (n *node) maintain(ctx context.Context, s *etcdserver.EtcdServer) {
 		}
 		if next, reason := nextStep(self, 0, &report); next != stepRun && self.HasData {
 			n.log.Warn("restarting to rejoin the store", zap.String("reason", reason))
+			n.recordDoubt()
 			n.exit()
 			return
 		}

@@ -91,6 +91,7 @@ func newNode(cfg control.Config, log *zap.Logger) (*node, error) {
 	n := &node{cfg: cfg, dir: directory(cfg.Dir), log: log, peers: cfg.Peers, problem: "starting", instance: rand.Text()}
 	n.client.Store(client)
 	n.pair.clock = monotime.Start()
+	n.pair.voter.Cleared = true // see beginPairing
 	n.asked, n.joined = make(chan struct{}, 1), make(chan struct{}, 1)
 	n.self, _ = cfg.Self()
 	if err := n.dir.installRecovered(); err != nil {
@@ -122,6 +123,7 @@ func (n *node) run(ctx context.Context) error {
 	workers.Go(func() { n.serve(ctx, listener) })
 	workers.Go(func() { n.leaveOnRequest(ctx) })
 	workers.Go(func() { n.limitConnections(ctx) })
+	workers.Go(func() { n.watchClocks(ctx) })
 
 	e, err := n.start(ctx)
 	if e == nil {
@@ -138,7 +140,7 @@ func (n *node) run(ctx context.Context) error {
 	case <-s.StopNotify():
 		err = errors.New("etcd stopped, most likely because this node was removed from the store")
 	case <-ctx.Done():
-		if n.removes.Load() != nil {
+		if voter, _ := n.pair.state(); n.removes.Load() != nil || voter.Waits() {
 			return nil // as in a crash, because s.Stop would wait seconds for requests to the host that is off
 		}
 		n.log.Info("stopping")
@@ -180,6 +182,7 @@ func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
 	}
 	began := time.Now()
 	for ; ctx.Err() == nil; wait.For(ctx, retryInterval) {
+		voter, _ := n.pair.state()
 		report := n.inspect(ctx)
 		self, failures := n.status(), n.identity().Failures
 		if problem := n.checkClone(ctx, &self, &report); problem != "" {
@@ -187,6 +190,7 @@ func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
 			continue
 		}
 		next, reason := nextStep(self, failures, &report)
+		superseded := next != stepRun && self.HasData
 		if next == stepRun && n.identity().CloneOf != "" && report.Leader != "" && report.Newest().StoreID == self.StoreID {
 			next, reason = stepJoin, "the original of this clone has used its ID since the copy"
 		}
@@ -200,6 +204,9 @@ func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
 		}
 		if full {
 			next, reason = stepWait, "no space left on the disk of "+string(n.dir)
+		}
+		if problem := n.awaitClearance(next, superseded, &report, voter.Doubts); problem != "" {
+			next, reason = stepWait, problem
 		}
 		n.mu.Lock()
 		n.obsolete, n.diskFull = obsolete && !full, full
@@ -253,7 +260,7 @@ func (n *node) startEtcd(ctx context.Context, how step, leader *control.Node) (*
 		cfg.ClusterState, cfg.InitialCluster = embed.ClusterStateFlagExisting, strings.Join(members, ",")
 	}
 	id.Failures++
-	id.CloneOf = ""
+	id.CloneOf, id.Doubts = "", false
 	id.advance(time.Now(), true)
 	if err := n.save(func(stored *identity) { *stored = id }); err != nil {
 		return nil, err
@@ -386,6 +393,7 @@ func (n *node) status() control.Node {
 		st.Role = control.RoleLeader
 	}
 	st.Healthy = time.Since(lastRead) < healthyFor && s.Lead() != 0
+	st.Problem = cmp.Or(n.pair.view().Problem, st.Problem)
 	if st.Healthy {
 		st.Problem = ""
 	}

@@ -12,6 +12,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -29,10 +30,15 @@ import (
 
 // pairing is what a node knows as one of two voters.
 type pairing struct {
-	clock monotime.Clock
+	clock      monotime.Clock
+	hasDevices bool // see pair.WithDevices
+
+	lastView atomic.Pointer[managerView]
+	unseen   atomic.Bool // the node was cleared without an answer from its peer
 
 	mu     sync.Mutex
 	voter  pair.Voter
+	report pair.Report // of the last probe
 	probed bool
 }
 
@@ -62,18 +68,25 @@ func isOpen(self, other *control.Node) bool {
 }
 
 // probe tries a linearizable read, and returns a [pair.Report].
-func (n *node) probe(ctx context.Context) ([]byte, error) {
+func (n *node) probe(ctx context.Context, body []byte) ([]byte, error) {
+	var view pair.View
+	if len(body) > 0 { // a manager of release 0.6.0 sends none
+		if err := json.Unmarshal(body, &view); err != nil {
+			return nil, rejection{err}
+		}
+	}
+	n.pair.lastView.Store(&managerView{View: view, at: time.Now()})
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(n.cfg.ElectionTimeout, control.DefaultElectionTimeout))
 	defer cancel()
 	before, _ := n.pair.state()
 	self, s := n.status(), n.running()
 	voters, other := otherVoter(&self)
-	p := pair.Probe{Began: n.pair.clock.Since()}
+	p := pair.Probe{Began: n.pair.clock.Since(), Doubts: before.Doubts}
 	var knock sync.WaitGroup
 	if before.Seal != 0 {
 		knock.Go(func() { p.HostAnswered = answers(ctx, other.ControlAddress()) })
 	}
-	if voters == 2 && !before.Armed {
+	if voters == 2 && !before.Armed && !view.Passive {
 		status := n.client.Load().Status(ctx, other.Peer)
 		p.PeerOpen = status.ID == other.ID && isOpen(&self, &status)
 	}
@@ -86,7 +99,13 @@ func (n *node) probe(ctx context.Context) ([]byte, error) {
 	p.Voters, _ = otherVoter(&self)
 	// A host with a failed disk, or one that is shutting down, must not power off the other.
 	if mustSeal := !p.Read && before.Armed && before.Seal == 0; mustSeal && !self.Leaving && n.save(func(*identity) {}) == nil {
-		p.Fresh = pair.Seal(rand.Uint64() | 1)
+		p.Fresh = newSeal()
+	}
+	if before.Waits() {
+		p.Fresh = newSeal()
+	}
+	if !p.Read {
+		n.tick()
 	}
 	p.Ended = n.pair.clock.Since()
 
@@ -97,10 +116,13 @@ func (n *node) probe(ctx context.Context) ([]byte, error) {
 	}
 	var report pair.Report
 	n.pair.voter, report = n.pair.voter.After(p)
-	n.pair.probed = true
-	n.sealed.Store(report.Seal != 0)
+	report.Alone = report.Alone || (report.Wait != 0 && waitsAlone(self))
+	n.pair.report, n.pair.probed = report, !view.Passive
+	n.publishSeal()
 	return json.Marshal(report)
 }
+
+func newSeal() pair.Seal { return pair.Seal(rand.Uint64() | 1) }
 
 // answers reports whether a host's kernel accepts or refuses a connection.
 func answers(ctx context.Context, address string) bool {
@@ -126,6 +148,7 @@ func (n *node) continueAlone(_ context.Context, body []byte) ([]byte, error) {
 	if err := json.Unmarshal(body, &seal); err != nil {
 		return nil, rejection{err}
 	}
+	n.tick()
 	n.pair.mu.Lock()
 	defer n.pair.mu.Unlock()
 	if err := n.pair.voter.MayContinue(seal); err != nil {

@@ -8,10 +8,12 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/dcs/embedded"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/pair"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
@@ -31,7 +33,7 @@ func (c *cluster) probeUntil(i int, what string, holds func(pair.Report) bool) p
 	var r pair.Report
 	var err error
 	client := c.pairClient(i)
-	if testkit.Retry(patience, 50*time.Millisecond, testkit.Check(func() bool { r, err = client.Probe(c.Context()); return err == nil && holds(r) })) != nil {
+	if testkit.Retry(patience, 50*time.Millisecond, testkit.Check(func() bool { r, err = client.Probe(c.Context(), pair.View{}); return err == nil && holds(r) })) != nil {
 		c.Fatalf("timed out waiting until m%d is %s: the last report is %+v, %v", i+1, what, r, err)
 	}
 	return r
@@ -97,6 +99,53 @@ func TestFencedNodeWaitsAndRejoins(t *testing.T) {
 	c.start(lost)
 	c.healthy(2)
 	c.wantKeys(c.configs[lost].Name, "a", "b", "c")
+}
+
+// boot starts a node as the manager on one of two hosts with fence devices does.
+func (c *cluster) boot(i int) {
+	c.Helper()
+	var err error
+	c.processes[i], err = embedded.Helper().Launch(pair.WithDevices(c.Context()), c.configs[i], nil)
+	testkit.Must(c, err)
+}
+
+func isWaiting(r pair.Report) bool { return r.Wait != 0 }
+
+func TestLastSurvivorStartsOnlyWithEvidence(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 2)
+	c.boot(0)
+	c.boot(1)
+	c.healthy(2)
+	c.probeUntil(0, "armed", isArmed)
+	c.kill(1)
+	testkit.Must(t, c.pairClient(0).Continue(t.Context(), c.probeUntil(0, "sealed", isSealed).Seal))
+	c.put("a")
+	epoch := c.healthy(1).Nodes[0].Epoch
+
+	// The manager knows that the host has stayed on, so a crash of the node needs no confirmation.
+	c.await("the supervisor's check", func(*control.Report) bool {
+		seen := c.processes[0].Status()
+		return seen.Epoch == epoch && seen.Healthy
+	})
+	testkit.Must(t, syscall.Kill(c.pid(0), syscall.SIGKILL))
+	c.put("b")
+
+	c.kill(0)
+	c.boot(0)
+	waiting := c.probeUntil(0, "waiting", isWaiting)
+	c.await("the reason for the wait", func(r *control.Report) bool { return strings.Contains(r.Nodes[0].Problem, "its device reports") })
+	if err := c.pairClient(0).Start(t.Context(), waiting.Wait+2); err == nil || !waiting.Alone {
+		t.Fatalf("Start with another seal = %v after the report %+v, want an error from a node that was alone", err, waiting)
+	}
+	testkit.Must(t, c.pairClient(0).Start(t.Context(), waiting.Wait))
+	c.await("a new epoch", func(r *control.Report) bool { return r.Leader != "" && r.Nodes[0].Epoch > epoch })
+
+	c.kill(0)
+	c.boot(0)
+	c.boot(1) // its answer replaces the confirmation
+	c.healthy(2)
+	c.wantKeys(c.configs[1].Name, "a", "b")
 }
 
 func TestSealedNodeKeepsItsPeerUnarmed(t *testing.T) {

@@ -50,6 +50,9 @@ type launch struct {
 	Config      control.Config
 	Fingerprint string
 	Resumes     *removal `json:",omitempty"`
+	HasDevices  bool     `json:",omitempty"` // see pair.WithDevices
+	// Restarted is true if the supervisor has seen the previous process run etcd.
+	Restarted bool `json:",omitempty"`
 }
 
 // Command starts this program again as a store node. [Helper] returns it.
@@ -104,6 +107,7 @@ func runProcess(text string) error {
 		return err
 	}
 	n.resumes = l.Resumes
+	n.beginPairing(l.HasDevices, l.Restarted)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() { // ends with the process
@@ -133,7 +137,7 @@ func runProcess(text string) error {
 
 // resume replaces this process with a new one. Writes are blocked, and the supervisor would notice an exit only at its next check.
 func (l launch) resume(r *removal) error {
-	l.Resumes = r
+	l.Resumes, l.Restarted = r, true
 	text, err := json.Marshal(l)
 	if err != nil {
 		return err

@@ -83,8 +83,11 @@ func (n *node) routes(life context.Context) http.Handler {
 		}
 		return nil, rejection{errors.New("etcd is not running")}
 	})
-	handle("POST "+pair.PathProbe, small, func(context.Context, []byte) ([]byte, error) { return n.probe(life) })
+	handle("POST "+pair.PathProbe, small, func(_ context.Context, body []byte) ([]byte, error) { return n.probe(life, body) })
 	handle("POST "+pair.PathContinue, small, n.continueAlone)
+	handle("POST "+pair.PathStart, small, n.startAlone)
+	handle("POST "+pair.PathDisarm, small, n.disarm)
+	handle("POST "+pair.PathState, small, n.pairState)
 	handle("POST "+control.PathJoin, small, n.asLeader(n.admit))
 	handle("POST "+control.PathRemove, small, n.asLeader(n.dismiss))
 	handle("POST "+control.PathHandOver, small, n.asLeader(func(ctx context.Context, s *etcdserver.EtcdServer, _ []byte) error {

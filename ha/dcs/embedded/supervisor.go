@@ -26,6 +26,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/pair"
 )
 
 const (
@@ -54,6 +55,7 @@ type supervisor struct {
 	// election timeout and its executable. If access changes and the running node is unreachable, it is
 	// restarted at once. Otherwise, the restart waits until the other nodes have a majority.
 	access, settings string
+	hasDevices       bool // see pair.WithDevices
 
 	stop    context.CancelFunc
 	running sync.WaitGroup
@@ -64,6 +66,7 @@ type supervisor struct {
 	started   time.Time
 	known     int // PID of the last process whose configuration fingerprint was checked
 	responded time.Time
+	served    bool // the node was running etcd when it last answered
 	lastError string
 
 	renewed      time.Time // when the certificate files were last read
@@ -82,7 +85,7 @@ type supervisor struct {
 // error. If the node has data, the start is retried in the background, so that the manager can
 // still manage the database.
 func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger) (control.Process, error) {
-	s, err := c.newSupervisor(cfg, cmp.Or(log, zap.NewNop()))
+	s, err := c.newSupervisor(cfg, pair.HasDevices(ctx), cmp.Or(log, zap.NewNop()))
 	if err != nil {
 		return nil, fmt.Errorf("cannot start the store node: %w", err)
 	}
@@ -115,7 +118,7 @@ func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger
 	return s, nil
 }
 
-func (c Command) newSupervisor(cfg control.Config, log *zap.Logger) (*supervisor, error) {
+func (c Command) newSupervisor(cfg control.Config, hasDevices bool, log *zap.Logger) (*supervisor, error) {
 	self, listed := cfg.Self()
 	_, listenErr := netip.ParseAddr(cfg.ListenHost())
 	switch timeout := cmp.Or(cfg.ElectionTimeout, control.DefaultElectionTimeout); {
@@ -138,6 +141,7 @@ func (c Command) newSupervisor(cfg control.Config, log *zap.Logger) (*supervisor
 		log:    log,
 		status: control.Node{Peer: self, Role: control.RoleUnreachable},
 	}
+	s.hasDevices = hasDevices
 	var err error
 	if s.client, err = control.NewClient(cfg); err != nil {
 		return nil, err
@@ -154,7 +158,7 @@ func (c Command) newSupervisor(cfg control.Config, log *zap.Logger) (*supervisor
 	}
 	hash := func(values ...any) string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, values...))) }
 	s.access = hash(cfg.Cluster, self, cfg.ListenHost(), cfg.Certificates, s.creds.CA)
-	s.settings = hash(cfg.ElectionTimeout, program.Size(), program.ModTime().UnixNano())
+	s.settings = hash(cfg.ElectionTimeout, hasDevices, program.Size(), program.ModTime().UnixNano())
 	return s, nil
 }
 
@@ -162,7 +166,7 @@ func (c Command) newSupervisor(cfg control.Config, log *zap.Logger) (*supervisor
 // handshakes. It accepts an expired certificate so that the manager can start; the certificate can
 // be renewed without a restart.
 func verifyCertificate(creds control.Credentials, host string) error {
-	pair, err := tls.X509KeyPair(creds.Cert, creds.Key)
+	keyPair, err := tls.X509KeyPair(creds.Cert, creds.Key)
 	if err != nil {
 		return err
 	}
@@ -171,7 +175,7 @@ func verifyCertificate(creds control.Credentials, host string) error {
 	options.Intermediates.AppendCertsFromPEM(creds.Cert)
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		options.KeyUsages = []x509.ExtKeyUsage{usage}
-		_, err := pair.Leaf.Verify(options)
+		_, err := keyPair.Leaf.Verify(options)
 		var invalid x509.CertificateInvalidError
 		if errors.As(err, &invalid) && invalid.Reason == x509.IncompatibleUsage {
 			return errors.New("the certificate must allow both serverAuth and clientAuth")
@@ -209,6 +213,7 @@ func (s *supervisor) check(ctx context.Context) error {
 		return nil
 	}
 	s.update(status)
+	s.note(&status)
 	if status.Problem != control.NoAnswer {
 		s.responded = time.Now()
 	} else if time.Since(s.responded) > hungAfter {
@@ -216,6 +221,13 @@ func (s *supervisor) check(ctx context.Context) error {
 	}
 	s.avoidPrimary(ctx, &status)
 	return nil
+}
+
+// note remembers whether the node runs etcd.
+func (s *supervisor) note(status *control.Node) {
+	if status.Role != control.RoleUnreachable {
+		s.served = status.Role != control.RoleWaiting
+	}
 }
 
 // renewCertificate passes a renewed certificate on to the node. Changing the certificate authority
@@ -242,9 +254,11 @@ func (s *supervisor) renewCertificate() error {
 
 // adopt takes over a node that an earlier manager left running.
 func (s *supervisor) adopt(ctx context.Context, pid int, fingerprint string) {
+	status := s.client.Status(ctx, s.self)
+	s.note(&status)
 	signal, action := signalStay, "took over the running store node"
 	// A node that still answers, as after a CA was added to the bundle, can wait for its turn.
-	if !strings.HasPrefix(fingerprint, s.access) && !s.client.Status(ctx, s.self).Healthy {
+	if !strings.HasPrefix(fingerprint, s.access) && !status.Healthy {
 		signal, action = signalStopNow, "restarting the store node, because its address or credentials changed"
 	} else if fingerprint != s.access+s.settings {
 		signal, action = signalRestart, "the store node restarts with the new program or settings as soon as the majority can spare it"
@@ -274,7 +288,7 @@ func (s *supervisor) spawn() error {
 		return err
 	}
 	cfg.Certificates.ServerName = s.cfg.Certificates.ServerName
-	text, err := json.Marshal(launch{Config: cfg, Fingerprint: s.access + s.settings})
+	text, err := json.Marshal(launch{Config: cfg, Fingerprint: s.access + s.settings, HasDevices: s.hasDevices, Restarted: s.served})
 	if err != nil {
 		return err
 	}

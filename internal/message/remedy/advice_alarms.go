@@ -424,13 +424,13 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "host-fenced",
-		messages: []string{"the host of … was lost and is off, so the cluster runs on one host"},
+		messages: []string{"the host of … was off and has not rejoined, so the cluster runs on one host"},
 		do:       "Repair the host or its link, and power it on. It rejoins by itself.",
 	},
 	{
 		code:     "host-unreachable",
-		messages: []string{"the store has no majority without …, "},
-		do:       "Start the other member, or restore the link or the device. If that host is lost for good, [continue without it](../deploy/two-hosts.md#continue-without-a-confirmation).",
+		messages: []string{"the store has no majority without …, ", "the store does not start without …, where an operator may have continued while this host was down"},
+		do:       "Run `gausskit status` on this host, which says what the device reports. Start the other member, or restore the link or the device. If that host is lost for good, [continue without it](../deploy/two-hosts.md#continue-without-a-confirmation).",
 	},
 	{
 		code:     "store-degraded",

@@ -16,22 +16,46 @@ func pairBugs() []Mutation {
 				"case v.Seal == 0 && p.Voters == 2:"}},
 		},
 		{
-			Name: "node armed although its peer is sealed", First: 59, Theme: theme, Breaks: []string{"T1"},
+			Name: "node armed although its peer is sealed", Theme: theme, Breaks: []string{"T1"},
 			Edits: []Edit{{"internal/pair/voter.go",
-				"v.Armed || p.Voters == 1 || p.PeerOpen, 0",
-				"true, 0"}},
+				"unopposed := p.Voters == 1 || p.PeerOpen",
+				"unopposed := true"}},
 		},
 		{
-			Name: "confirmation used after the fenced host has returned", First: 338, Theme: theme, Breaks: []string{"T1"},
+			Name: "confirmation used after the fenced host has returned", Theme: theme, Breaks: []string{"T1"},
 			Edits: []Edit{{"internal/pair/voter.go",
 				"if seal == 0 || seal != v.Seal {",
 				"if seal == 0 {"}},
 		},
 		{
-			Name: "both hosts fence in the same turn", First: 2344, Theme: theme, Breaks: []string{"T2"},
+			Name: "both hosts fence in the same turn", Theme: theme, Breaks: []string{"T2"},
 			Edits: []Edit{{"internal/pair/decide.go",
 				"		opens += turn\n",
 				"		opens += window\n"}},
+		},
+		{
+			Name: "host that its device has cut off continues alone", Theme: theme, Breaks: []string{"T1", "T2"},
+			Edits: []Edit{{"internal/pair/decide.go",
+				"{ return o.failures >= 3 }",
+				"{ return true }"}},
+		},
+		{
+			Name: "node stays armed after a suspension", Theme: theme, Breaks: []string{"T1"},
+			Edits: []Edit{{"internal/pair/voter.go",
+				"return v.Disarm(), pause",
+				"return v, pause"}},
+		},
+		{
+			Name: "last survivor boots without asking the device", Theme: theme, Breaks: []string{"T1"},
+			Edits: []Edit{{"internal/pair/voter.go",
+				"{ return !v.Cleared }",
+				"{ return false }"}},
+		},
+		{
+			Name: "queries keep the only login of a device busy", Theme: theme, Breaks: []string{"T2"},
+			Edits: []Edit{{"internal/pair/decide.go",
+				"return max(minRest, min(QueriesPerTimeout*took, timeout))",
+				"return 0"}},
 		},
 	}
 }
