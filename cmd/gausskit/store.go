@@ -32,6 +32,7 @@ type storeCommands struct {
 	// The flags of recover.
 	order    orderFlags
 	on, from string
+	force    bool
 }
 
 // command groups the commands for the embedded store. They talk to the nodes' control
@@ -64,7 +65,7 @@ func (p *storeCommands) withNodes(cmd *cobra.Command, f func(context.Context, *c
 		return usage(err)
 	}
 	defer client.Close()
-	report := client.Inspect(cmd.Context())
+	report := inspectStore(cmd.Context(), p.embedded, client)
 	if err = f(cmd.Context(), client, &report); errors.Is(err, control.ErrRefused) {
 		return &codedError{exitRefused, err}
 	}
@@ -86,7 +87,7 @@ func (p *program) withoutTransportErrors(ctx context.Context, err error) error {
 		return err
 	}
 	defer client.Close()
-	r := client.Inspect(ctx)
+	r := inspectStore(ctx, p.embedded, client)
 	if r.Leader != "" || ctx.Err() != nil {
 		return err
 	}
@@ -253,15 +254,19 @@ func (p *storeCommands) storeRecoverCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
+				if done, err := p.recoverPair(ctx, client, r, target); done || err != nil {
+					return err
+				}
 				if ok, err := p.confirmStorePlan(recoveryPlan(p.embedded.Cluster, r, target, p.from), p.order); !ok {
 					return err
 				}
-				return p.recoverStore(ctx, client, target, snapshot, p.order.limit)
+				return p.recoverStore(ctx, client, target, snapshot)
 			})
 		},
 	}
 	cmd.Flags().StringVar(&p.on, "on", "", "`member` whose node becomes the only voter (default: the one with the newest data)")
 	cmd.Flags().StringVar(&p.from, "from", "", "restore from this snapshot `file` instead of the chosen node's data")
+	cmd.Flags().BoolVar(&p.force, "force", false, "with two hosts, go ahead although the other one's fence device reports that it is on")
 	cmd.Flags().BoolVarP(&p.order.yes, "yes", "y", false, "do not ask for confirmation")
 	cmd.Flags().BoolVarP(&p.order.dryRun, "dry-run", "n", false, "show the plan and its risk without changing anything")
 	cmd.Flags().DurationVar(&p.order.limit, "timeout", time.Minute, "how long to wait for the new store; 0 waits forever")
@@ -372,18 +377,27 @@ func recoveredMeanwhile(ctx context.Context, client *control.Client, target *con
 	return true
 }
 
-func (p *storeCommands) recoverStore(ctx context.Context, client *control.Client, target *control.Node, snapshot []byte, timeout time.Duration) error {
-	if timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, timeout)
-		defer cancel()
+func (p *storeCommands) withRecoveryTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if p.order.limit > 0 {
+		return context.WithTimeout(ctx, p.order.limit)
 	}
+	return context.WithCancel(ctx)
+}
+
+func (p *storeCommands) recoverStore(ctx context.Context, client *control.Client, target *control.Node, snapshot []byte) error {
+	ctx, cancel := p.withRecoveryTimeout(ctx)
+	defer cancel()
 	if err := client.Recover(ctx, target.Peer, snapshot); err != nil {
 		// The node drops the connection when it restarts for a concurrent request.
 		if errors.Is(err, control.ErrRefused) || snapshot != nil || !recoveredMeanwhile(ctx, client, target) {
 			return err
 		}
 	}
+	return p.awaitRecovery(ctx, client, target)
+}
+
+// awaitRecovery waits until a node serves in a newer epoch than it had.
+func (p *storeCommands) awaitRecovery(ctx context.Context, client *control.Client, target *control.Node) error {
 	for {
 		if n := client.Status(ctx, target.Peer); n.Epoch > target.Epoch && n.Serves() {
 			if p.options.output == outputJSON {
