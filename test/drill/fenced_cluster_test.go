@@ -31,11 +31,21 @@ const fenceTimeout = 6 * time.Second
 // fencedCluster comes from "gausskit init", and its hosts have power switches.
 type fencedCluster struct {
 	*cluster
-	power map[*host]*hostlab.PowerSwitch
+	power   map[*host]*hostlab.PowerSwitch
+	outlets *hostlab.Outlets // if set, the members use it instead of IPMI
+}
+
+// fencedOptions are the differences from the usual fenced cluster.
+type fencedOptions struct {
+	outlets       bool // one strip of outlets, which allows one login at a time
+	repository    bool
+	noApplication bool
+	// upgradePrograms is the value of server.upgradePrograms.
+	upgradePrograms string
 }
 
 // newFencedCluster starts the members and the application. The caller defers reportFailure.
-func newFencedCluster(t *testing.T, r *run, size int) *fencedCluster {
+func newFencedCluster(t *testing.T, r *run, size int, o fencedOptions) *fencedCluster {
 	c := &fencedCluster{cluster: newLab(t, r), power: map[*host]*hostlab.PowerSwitch{}}
 	defer c.reportFailure()
 	c.Pause = 100 * time.Millisecond
@@ -51,15 +61,29 @@ func newFencedCluster(t *testing.T, r *run, size int) *fencedCluster {
 		c.hosts = append(c.hosts, h)
 		c.power[h] = machine.NewPowerSwitch(t)
 	}
+	if o.outlets {
+		c.outlets = hostlab.NewOutlets(t, c.power[c.hosts[0]], c.power[c.hosts[1]])
+	}
 	c.operator = c.AddHost("operator", hostlab.Loopback())
 	c.operator.File = c.hosts[0].File
 	for _, h := range c.hosts {
 		c.initializeFenced(h)
+		if o.upgradePrograms != "" {
+			c.WriteFile(h.File, c.Replace(c.ReadFile(h.File), "server:\n", "server:\n  upgradePrograms: "+o.upgradePrograms+"\n"), 0o644)
+		}
+		if o.repository {
+			c.createDir(c.Path("repository"))
+			c.WriteFile(h.File, c.ReadFile(h.File)+"backupRepository: {location: "+c.Path("repository")+", retention: 14d}\n", 0o644)
+		}
 	}
 	for _, h := range c.hosts {
 		c.boot(h)
 	}
 	c.poll("a primary with its standbys", c.Timeout, func() error { return c.replicates(c.awaitStatus()) })
+	if o.noApplication {
+		c.awaitReadiness()
+		return c
+	}
 	c.startApplication(untidy.Config{Interval: 300 * time.Millisecond}, func(h *host) *rowtest.Writer {
 		return &rowtest.Writer{To: c.client(h, 3), Rest: 200 * time.Millisecond, Limit: 4 * time.Second}
 	})
@@ -90,11 +114,20 @@ func (c *fencedCluster) realEngine() engine {
 func (c *fencedCluster) initializeFenced(h *host) {
 	args := []string{
 		"init", "--cluster", "orders", "--engine", c.engine.name, "--data-dir", h.Data, "--programs", c.engine.programs,
-		"--fence-agent", filepath.Base(hostlab.PowerAgent), "--fence-secret", "password=" + c.Path("ipmi-password"), "--fence-timeout", fenceTimeout.String(),
+		"--fence-secret", "password=" + c.Path("ipmi-password"),
 	}
-	for _, m := range c.hosts {
+	if c.outlets != nil {
+		args = append(args, "--fence-agent", filepath.Base(hostlab.OutletAgent))
+	} else {
+		args = append(args, "--fence-agent", filepath.Base(hostlab.PowerAgent), "--fence-timeout", fenceTimeout.String())
+	}
+	for i, m := range c.hosts {
 		args = append(args, m.Name+"="+m.Addr)
-		for name, value := range c.power[m].Options() {
+		options := c.power[m].Options()
+		if c.outlets != nil {
+			options = c.outlets.Options(i)
+		}
+		for name, value := range options {
 			args = append(args, "--fence-option", m.Name+":"+name+"="+value)
 		}
 	}
@@ -221,7 +254,7 @@ func TestThreeHostsWithFenceDevices(t *testing.T) {
 	if r == nil {
 		return
 	}
-	c := newFencedCluster(t, r, 3)
+	c := newFencedCluster(t, r, 3, fencedOptions{})
 	defer c.reportFailure()
 	old := c.primary()
 	restore := c.power[old].Silence()

@@ -6,10 +6,15 @@
 package drill
 
 import (
+	"errors"
+	"fmt"
 	"math"
+	"regexp"
+	"strings"
 	"syscall"
 	"time"
 
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -24,7 +29,7 @@ type pairEvent struct {
 
 // fencingWindow is longer than a member waits before it fences a silent host, even as the standby, and even if
 // that host's kernel still responds.
-const fencingWindow = fenceTimeout + 16*time.Second
+const fencingWindow = fenceTimeout + 18*time.Second
 
 func pairEvents() []pairEvent {
 	return []pairEvent{
@@ -39,6 +44,11 @@ func pairEvents() []pairEvent {
 		{name: "slow-devices", play: pair.slowDevices, standbyOffs: 1, keepsPrimary: true},
 		{name: "jammed-devices", play: pair.jammedDevices, primaryOffs: math.MaxInt, standbyOffs: math.MaxInt},
 		{name: "silent-device", play: pair.silentDevice},
+		{name: "network-devices", play: pair.networkDevices, standbyOffs: 1, keepsPrimary: true},
+		{name: "suspend-primary", play: func(p pair) { p.resumeWithoutLink(p.first) }},
+		{name: "suspend-standby", play: func(p pair) { p.resumeWithoutLink(p.second) }, keepsPrimary: true},
+		{name: "survivor-boots-beside-a-host", play: pair.bootBesideAHost},
+		{name: "survivor-boots-without-a-device", play: pair.bootWithoutADevice},
 		{name: "blackout", play: pair.blackout},
 		{name: "boot-alone", play: pair.bootAlone},
 		{name: "last-survivor", play: pair.lastSurvivor},
@@ -82,7 +92,20 @@ func (p pair) survivePowerLoss(h *host) {
 	if gap > *resumeFlag+device {
 		p.Fatalf("writes resumed after %.1f s, want at most %v plus the device's %.1f s", gap.Seconds(), *resumeFlag, device.Seconds())
 	}
+	p.awaitHistory(h)
 	p.powerOn(h)
+}
+
+// awaitHistory waits until the last power-off in the history is that of a host.
+func (p pair) awaitHistory(h *host) {
+	p.Helper()
+	last := regexp.MustCompile(fmt.Sprintf(`%s (had|found) the host of %s (powered )?off\.\s*$`, p.peerOf(h).Name, h.Name))
+	p.Await("the power-off in the history", func() error {
+		if out, _ := fixture.Result(p.commandOn(p.peerOf(h), "history")); !last.MatchString(out) {
+			return errors.New(out)
+		}
+		return nil
+	})
 }
 
 // surviveHang stops a host whose switch still reports "on", as after a kernel panic.
@@ -129,6 +152,7 @@ func (p pair) cutLink() (restore func()) {
 
 func (p pair) primaryWins(restoreLink func()) {
 	p.awaitSurvivorOfFencing(p.second)
+	p.awaitHistory(p.second)
 	restoreLink()
 	p.powerOn(p.second)
 }
@@ -179,6 +203,88 @@ func (p pair) silentDevice() {
 	p.powerOn(p.first)
 }
 
+// networkDevices cuts the link between hosts whose devices only close a port, and are not known for that.
+func (p pair) networkDevices() {
+	for _, power := range p.power {
+		defer power.CutOnlyNetwork(func() {})() // the link is cut already, and the clients are on the hosts
+	}
+	restore := p.cutLink()
+	p.awaitSurvivorOfFencing(p.second)
+	p.keepWriting(fencingWindow)
+	p.checkWrites()
+	p.awaitReason(p.second, "own device reports it as off")
+	p.losePower(p.second)
+	restore()
+	p.powerOn(p.second)
+}
+
+// resumeWithoutLink suspends a host until its peer writes alone. It then reaches its peer's device, but not its peer.
+func (p pair) resumeWithoutLink(h *host) {
+	p.logf("suspend %s", h)
+	p.store.mayElect()
+	resume := p.power[h].Suspend()
+	p.awaitSurvivor(h)
+	p.keepWriting(3 * time.Second)
+	restore := p.cutLink()
+	p.logf("resume %s", h)
+	resume()
+	p.keepWriting(fencingWindow)
+	p.checkWrites()
+	p.awaitReason(h, "may have newer data")
+	restore()
+}
+
+// awaitReason waits until "gausskit status" on a host without a store gives a reason.
+func (p pair) awaitReason(h *host, reason string) {
+	p.Helper()
+	var out string
+	p.Await("a status that says: "+reason, func() error {
+		out, _ = fixture.Result(p.commandOn(h, "status"))
+		if !strings.Contains(strings.Join(strings.Fields(out), " "), reason) || strings.Contains(out, "run gausskit store recover") {
+			return errors.New(out)
+		}
+		return nil
+	})
+	p.logf("gausskit status on %s:\n%s", h, out)
+}
+
+// loseBothInTurn returns the host that was lost first, and the last survivor.
+func (p pair) loseBothInTurn() (stale, survivor *host) {
+	stale, survivor = p.shuffled()
+	p.losePower(stale)
+	p.awaitSurvivor(stale)
+	p.losePower(survivor)
+	return stale, survivor
+}
+
+// bootBesideAHost starts the last survivor while the other host has power, and is unreachable.
+func (p pair) bootBesideAHost() {
+	stale, survivor := p.loseBothInTurn()
+	p.power[stale].PressOn()
+	stale.Unplug(p.T)
+	p.powerOn(survivor)
+	p.awaitReason(survivor, "its device reports that the host is on")
+	if out, code := fixture.Result(p.commandOn(survivor, "store", "recover", "--yes")); code == 0 || !strings.Contains(out, "--force") {
+		p.Fatalf("store recover beside a host that is on exits with %d, want a refusal that names --force:\n%s", code, out)
+	}
+	p.forbidWrites(5*time.Second, stale.Name+" could run a recovered store")
+	p.losePower(stale)
+	p.awaitSurvivor(stale)
+	p.powerOn(stale)
+}
+
+// bootWithoutADevice starts the last survivor while the other host's device is silent. One command replaces the confirmation.
+func (p pair) bootWithoutADevice() {
+	stale, survivor := p.loseBothInTurn()
+	restore := p.power[stale].Silence()
+	p.powerOn(survivor)
+	p.awaitReason(survivor, "repair its device")
+	p.logf("%s", p.MustRun(p.commandOn(survivor, "store", "recover", "--yes")))
+	p.awaitSurvivor(stale)
+	restore()
+	p.powerOn(stale)
+}
+
 func (p pair) blackout() {
 	a, b := p.shuffled()
 	p.losePower(a, b)
@@ -202,10 +308,7 @@ func (p pair) bootAlone() {
 
 // lastSurvivor loses one host after the other. Only the second one has all rows, and may continue alone.
 func (p pair) lastSurvivor() {
-	stale, survivor := p.shuffled()
-	p.losePower(stale)
-	p.awaitSurvivor(stale)
-	p.losePower(survivor)
+	stale, survivor := p.loseBothInTurn()
 	p.powerOn(stale)
 	p.forbidWrites(fencingWindow, stale.Name+" lacks the rows of the last survivor")
 	p.losePower(stale)

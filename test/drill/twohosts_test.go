@@ -41,7 +41,7 @@ func TestTwoHostsDrill(t *testing.T) {
 	if r == nil {
 		return
 	}
-	c := newFencedCluster(t, r, 2)
+	c := newFencedCluster(t, r, 2, fencedOptions{})
 	defer c.reportFailure()
 	gaps := map[string][]string{}
 	defer func() {
@@ -118,26 +118,4 @@ func (p pair) limitOffs(allowed map[*host]int) (stop func()) {
 			p.FailNow()
 		}
 	}
-}
-
-// TestTwoHostsWithoutAConfirmation follows the manual after the primary's host has lost power together with its device.
-func TestTwoHostsWithoutAConfirmation(t *testing.T) {
-	r := newRun(t, "two-hosts", 0)
-	if r == nil {
-		return
-	}
-	c := newFencedCluster(t, r, 2)
-	defer c.reportFailure()
-	p := pair{c, c.primary(), c.others(c.primary())[0]}
-	restore := c.power[p.first].Silence()
-	defer restore()
-	c.losePower(p.first)
-	c.Until("the alarm in the survivor's log", func() bool { return strings.Contains(c.ReadFile(p.second.Log), "host-unreachable") })
-	c.store.mayElect()
-	for _, command := range []string{
-		"store recover", "edit-config --set fencing=none", "failover --force " + p.second.Name, "edit-config --set fencing=device",
-	} {
-		c.MustRun(c.commandOn(p.second, append(strings.Fields(command), "--yes")...))
-	}
-	p.awaitSurvivor(p.first)
 }

@@ -43,6 +43,7 @@ type PowerSwitch struct {
 	delay  time.Duration
 	offs   int
 	boot   func()
+	cuts   func() // replaces the loss of power; see CutOnlyNetwork
 }
 
 const simulatorConfig = `name "bmc"
@@ -144,10 +145,14 @@ func (s *PowerSwitch) requestOff() {
 	s.mu.Lock()
 	s.offs++
 	jammed, delay := s.jammed, s.delay
+	cuts := s.cuts
 	s.mu.Unlock()
 	fmt.Fprintf(s.t.Output(), "%s the power switch of %s received \"off\"\n", time.Now().Format("15:04:05.000"), s.host.Addr)
 	switch {
 	case jammed:
+	case cuts != nil:
+		cuts()
+		s.set(func() { s.on = false })
 	case delay == 0:
 		s.CutPower()
 	default:
@@ -180,6 +185,27 @@ func (s *PowerSwitch) Options() map[string]string {
 func (s *PowerSwitch) CutPower() {
 	s.host.CutPower(s.t)
 	s.set(func() { s.on = false })
+}
+
+// CutOnlyNetwork makes the controller behave like a network switch: a request to power off calls cut, and the
+// host keeps running while it is reported as off.
+func (s *PowerSwitch) CutOnlyNetwork(cut func()) (restore func()) {
+	s.set(func() { s.cuts = cut })
+	return func() { s.set(func() { s.cuts = nil }) }
+}
+
+// Suspend stops the host's processes and disconnects it. The controller reports "off" meanwhile, as hypervisors do.
+func (s *PowerSwitch) Suspend() (resume func()) {
+	s.host.Unplug(s.t)
+	for range 2 { // a process may start another just before it is stopped
+		s.host.Signal(s.t, syscall.SIGSTOP, nil)
+	}
+	s.set(func() { s.on = false })
+	return func() {
+		s.set(func() { s.on = true })
+		s.host.Plug(s.t)
+		s.host.Signal(s.t, syscall.SIGCONT, nil)
+	}
 }
 
 // PowerOn connects a host that is off to the network, and calls the function from OnBoot.
