@@ -27,6 +27,13 @@ func (p pair) roles() pair {
 	return pair{p.fencedCluster, primary, p.others(primary)[0]}
 }
 
+func (p pair) choose(losesPrimary bool) (lost, survivor *host) {
+	if losesPrimary {
+		return p.first, p.second
+	}
+	return p.second, p.first
+}
+
 // awaitCommit waits until a host commits a row, and has the given number of rows before it.
 func (p pair) awaitCommit(h *host, rows int) {
 	p.Helper()
@@ -78,10 +85,7 @@ func TestTwoHostsDuringAStop(t *testing.T) {
 	first.awaitCommit(first.first, 0)
 	for i, losesPrimary := range []bool{false, true} {
 		p := first.roles()
-		lost, survivor := p.second, p.first
-		if losesPrimary {
-			lost, survivor = survivor, lost
-		}
+		lost, survivor := p.choose(losesPrimary)
 		p.runOn(survivor, "stop")
 		p.losePower(lost)
 		p.awaitHistory(lost)
@@ -106,10 +110,7 @@ func TestTwoHostsDuringARestore(t *testing.T) {
 	first.awaitCommit(first.first, 0)
 	for i, losesPrimary := range []bool{false, true} {
 		p := first.roles()
-		lost, survivor := p.second, p.first
-		if losesPrimary {
-			lost, survivor = survivor, lost
-		}
+		lost, survivor := p.choose(losesPrimary)
 		p.Await("a backup", func() error {
 			if out, code := fixture.Result(p.commandOn(p.first, "backup", "--if-primary")); code != 0 {
 				return fmt.Errorf("exit code %d: %s", code, out)
@@ -137,16 +138,20 @@ func TestTwoHostsDuringAnUpgrade(t *testing.T) {
 	first.awaitCommit(first.first, 0)
 	args := []string{"upgrade", "--to", untidy.Major(newer)}
 
-	// Before the commit, the upgrade is undone, and the standby takes over with the old version.
-	p := first.roles()
-	p.loseDuring(p.first, "s  convert", args...)
-	p.awaitCommit(p.second, 1)
-	p.powerOn(p.first)
-
-	p = first.roles()
-	p.loseDuring(p.second, "s  convert", args...)
-	p.runOn(p.first, args...)
-	p.awaitCommit(p.first, 2)
-	p.powerOn(p.second)
-	p.Await("a standby that streams", func() error { return p.replicates(p.awaitStatus()) })
+	// A loss before the commit undoes the upgrade.
+	for i, step := range []struct {
+		name         string
+		losesPrimary bool
+	}{{"convert", true}, {"convert", false}, {"start", false}} {
+		lost, survivor := first.roles().choose(step.losesPrimary)
+		first.loseDuring(lost, "s  "+step.name, args...)
+		first.awaitCommit(survivor, i+1)
+		first.powerOn(lost)
+	}
+	first.Await("a standby that streams", func() error { return first.replicates(first.awaitStatus()) })
+	for _, h := range first.hosts {
+		if got := first.query(h, "SHOW server_version"); !strings.HasPrefix(got, untidy.Major(newer)) {
+			t.Errorf("%s runs version %s, want %s", h, got, untidy.Major(newer))
+		}
+	}
 }
