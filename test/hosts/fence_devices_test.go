@@ -20,6 +20,9 @@ import (
 func (n *newcomer) writePairFiles() map[*host]*hostlab.PowerSwitch {
 	n.WriteFile(n.Path("ipmi-password"), hostlab.PowerPassword, 0o600)
 	command := "gausskit init --cluster orders --fence-agent fence_ipmilan --fence-secret password=" + n.Path("ipmi-password")
+	if n.IsOpenGauss() {
+		command += " --engine opengauss --timing careful"
+	}
 	power := map[*host]*hostlab.PowerSwitch{}
 	for _, h := range n.Hosts {
 		power[h] = h.NewPowerSwitch(n.T)

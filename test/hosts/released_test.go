@@ -33,7 +33,7 @@ func (n *newcomer) installNewestRelease() (released, current string) {
 }
 
 func (n *newcomer) addDirectoryRepository() {
-	n.enter(n.Hosts[0], "install -d -o postgres /mnt/backup")
+	n.enter(n.Hosts[0], "install -d -o "+n.Engine.User()+" /mnt/backup")
 	n.addKeys(n.Replace(n.example(repositoryManual, "location: /mnt"), "14d", "14d, verify: off"))
 }
 
@@ -80,10 +80,13 @@ func TestStoredDataOfTheNewestRelease(t *testing.T) {
 // TestRestoredPairOfTheNewestRelease lets that release restore a cluster of two hosts in place, and lose one of them. This
 // version must rejoin that host, survive the loss of the other, undo the restore, and own the archive. So must the release then.
 func TestRestoredPairOfTheNewestRelease(t *testing.T) {
-	fixture.Programs(t, "pgbackrest")
-	n := newNewcomerOf(t, 2, fixture.PostgreSQL)
-	if n == nil {
-		return
+	create := func(t *testing.T, e fixture.Engine) *newcomer { return newNewcomerOf(t, 2, e) }
+	fixture.EachEngine(t, create, (*newcomer).upgradeRestoredPair)
+}
+
+func (n *newcomer) upgradeRestoredPair() {
+	if !n.IsOpenGauss() {
+		fixture.Programs(n, "pgbackrest")
 	}
 	released, current := n.installNewestRelease()
 	power := n.writePairFiles()
@@ -102,7 +105,7 @@ func TestRestoredPairOfTheNewestRelease(t *testing.T) {
 		lost, survivor := n.awaitFullRedundancy(), n.standby()
 		n.PowerOff(lost)
 		power[lost].CutPower()
-		n.AwaitOutput(survivor, 0, "INSERT", "sql", "-d", "orders", fmt.Sprintf("INSERT INTO steps SELECT %d EXCEPT TABLE steps", step))
+		n.AwaitOutput(survivor, 0, "INSERT", "sql", "-d", "orders", fmt.Sprintf("INSERT INTO steps SELECT %d EXCEPT SELECT n FROM steps", step))
 		n.install(program)
 		power[lost].PowerOn()
 		n.Start(lost)
@@ -121,6 +124,6 @@ func TestRestoredPairOfTheNewestRelease(t *testing.T) {
 	n.enter(n.awaitFullRedundancy(), "gausskit backup")
 	n.fromManual(n.Hosts[0], "--discard")
 	if found := n.setAside(); found != nil {
-		t.Errorf("the release's discard has left %q", found)
+		n.Errorf("the release's discard has left %q", found)
 	}
 }
