@@ -4,6 +4,7 @@
 package ha
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,8 +29,8 @@ type StoreHosts struct {
 }
 
 // SetStoreHosts reports where the store runs. A take-over then needs [TakeOverSpec].Force if the loss of one of those
-// hosts would stop writes. With Config.EmbeddedStore, it also needs Force until the primary's manager has reported
-// its own host. The report has no effect outside shadow mode. Package ha/member calls it for every store.
+// hosts would stop writes. With Config.EmbeddedStore, it also needs Force while the primary's manager reports no Own.
+// A program that never calls SetStoreHosts needs Force only with two members and no third voter. The report has no effect outside shadow mode. Package ha/member calls it for every store.
 //
 // SetStoreHosts never blocks, and repeating a call has no effect.
 func (n *Node) SetStoreHosts(hosts StoreHosts) {
@@ -109,8 +110,7 @@ func (p *Plan) lessAvailable(consequence, advice string) {
 func (p *Plan) planStoreLoss(h hostLoss) {
 	store := h.lead.Shadow.Store
 	if h.lead.Status.EmbeddedStore && store.Own == "" {
-		p.lessAvailable(fmt.Sprintf("the loss of one host may stop writes: the manager of %s has not reported the store's voters", h.lead.Name),
-			"wait until its store node is healthy, and restart that manager if it runs an earlier release")
+		p.planUnknownStore(h)
 		return
 	}
 	var fatal, others []string
@@ -136,6 +136,19 @@ func (p *Plan) planStoreLoss(h hostLoss) {
 		p.lessAvailable(fmt.Sprintf("after the take-over, losing %s stops writes until that host returns or an operator recovers the store, "+
 			"because the store needs that host", strings.Join(fatal, " or ")), h.storeAdvice())
 	}
+}
+
+// planUnknownStore is for an embedded store whose hosts are not reported. A program that was written for an earlier release
+// never reports them, and keeps working unless it runs a pair.
+func (p *Plan) planUnknownStore(h hostLoss) {
+	consequence := fmt.Sprintf("the loss of one host may stop writes: the manager of %s has not reported the store's voters", h.lead.Name)
+	voters := strings.Count(h.lead.Status.StoreVoters.All, ",") + 1
+	isPair := len(h.c.Members) == 2 && voters < 3
+	if h.lead.Shadow.Store == (StoreHosts{}) && !isPair {
+		p.risk("%s", consequence)
+		return
+	}
+	p.lessAvailable(consequence, cmp.Or(h.lead.Shadow.Store.Advice, "restart that manager with this release"))
 }
 
 // isFenced reports whether a remaining member would power off the lost host, and run the store alone.

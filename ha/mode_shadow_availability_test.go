@@ -46,6 +46,7 @@ func TestTakeOverNeedsConsentToLessAvailability(t *testing.T) {
 	unreported := func(c *ha.Cluster) {
 		c.Members[0].Status.EmbeddedStore, c.Members[0].Shadow.Store = true, ha.StoreHosts{}
 	}
+	unhealthy := func(c *ha.Cluster) { c.Members[0].Shadow.Store.Advice = "wait for it" }
 	oneMachine := func(c *ha.Cluster) { c.Members[1].Shadow.Store.Own = "m1" }
 	stored := func(c *ha.Cluster) { c.SettingsRev, c.Settings.Durability.K = 1, 1 }
 	strict, degrades, quorum := after(ha.Durability{K: 1}), after(ha.Durability{K: 1, Degrade: time.Second}), after(ha.Durability{K: 1, Quorum: true})
@@ -63,7 +64,9 @@ func TestTakeOverNeedsConsentToLessAvailability(t *testing.T) {
 		"devices":                        {2, "cm", []change{needs("m1,m2"), fences(0), fences(1), degrades}, ""},
 		"one device":                     {2, "cm", []change{needs("m1,m2"), fences(0)}, "losing the host of m1 stops"},
 		"a broken device":                {2, "cm", []change{needs("m1,m2"), fences(0), fences(1), brokenDevice}, "fix the fence device (m2 cannot"},
-		"voters not reported":            {3, "om", []change{unreported}, "has not reported"},
+		"voters not reported":            {2, "om", []change{unreported}, "has not reported"},
+		"an earlier release's program":   {3, "om", []change{unreported}, ""},
+		"an unhealthy store node":        {3, "om", []change{unreported, unhealthy}, "wait for it"},
 		"one machine":                    {2, "om", []change{needs("m1"), oneMachine}, ""},
 		"one etcd server":                {3, "cm", []change{needs("etcd1")}, "losing the host etcd1 stops writes"},
 		"one etcd server, fail-safe":     {3, "cm", []change{needs("etcd1"), failSafe}, ""},

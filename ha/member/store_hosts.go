@@ -31,7 +31,7 @@ func neededHosts(working []string, voters int) string {
 // embeddedHosts describes the embedded store as its local node sees it. A node that is not healthy knows nothing.
 func (c *Config) embeddedHosts(node control.Node) ha.StoreHosts {
 	if !node.Healthy {
-		return ha.StoreHosts{}
+		return ha.StoreHosts{Advice: "wait until its store node is healthy"}
 	}
 	voters := slices.DeleteFunc(slices.Clone(node.Members), func(m control.Member) bool { return m.Learner })
 	var working, names, absent []string

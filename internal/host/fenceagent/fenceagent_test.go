@@ -93,7 +93,7 @@ func TestOptionsAreValidatedAgainstTheMetadata(t *testing.T) {
 		{`<action name="off"/>`, nil, "cannot confirm a power-off"},
 		{power + `<action name="on" on_target="1"/>`, nil, "only disconnects a host"},
 		{power + `<action name="on" automatic="1"/>`, nil, "only disconnects a host"},
-		{`<action name="off"/><action name="status"/>`, nil, "lists no action reboot"},
+		{`<action name="off"/><action name="status"/>`, map[string]string{"ip": "a"}, ""},
 		{power, map[string]string{"ip": "a", "missing-as-off": "yes"}, "remove the option"},
 	} {
 		d := scripted(t, "metadata) echo '<resource-agent>"+parameters+"<actions>"+c.actions+"</actions></resource-agent>'")

@@ -67,9 +67,6 @@ func (m Metadata) flaw(agent string) string {
 	if slices.ContainsFunc(m.Actions, func(a action) bool { return a.Name == "on" && (a.OnTarget || a.Automatic) }) {
 		return cutsPath
 	}
-	if !m.offers("reboot") {
-		return "lists no action reboot, like an agent that " + cutsPath
-	}
 	return ""
 }
 
