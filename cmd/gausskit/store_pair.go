@@ -16,14 +16,14 @@ import (
 
 // This file is what the commands do differently for two hosts with fence devices.
 
-// lonePeer returns the node that is unreachable, if the store has two such hosts and exactly one of them answers with data.
+// lonePeer returns the node that is unreachable, if the store has two such hosts and exactly one of them answers.
 func lonePeer(c *member.Config, r *control.Report) *control.Node {
 	if len(c.Fence.Hosts) == 0 || len(r.Nodes) != 2 || r.Leader != "" {
 		return nil
 	}
 	for i := range r.Nodes {
 		lost, other := &r.Nodes[i], &r.Nodes[1-i]
-		if lost.Role == control.RoleUnreachable && other.HasData && !other.Obsolete && !other.DiskFull {
+		if lost.Role == control.RoleUnreachable && other.Role != control.RoleUnreachable {
 			return lost
 		}
 	}
@@ -33,7 +33,9 @@ func lonePeer(c *member.Config, r *control.Report) *control.Node {
 // inspectStore is like Inspect. For two hosts, it does not advise a recovery, which can lose the other host's writes.
 func inspectStore(ctx context.Context, c *member.Config, client *control.Client) control.Report {
 	r := client.Inspect(ctx)
-	if lost := lonePeer(c, &r); lost != nil {
+	lost, own := lonePeer(c, &r), r.Newest()
+	intact := own != nil && !own.Obsolete && !own.DiskFull // otherwise the problem names the damage
+	if lost != nil && intact {
 		r.Problems[0] = fmt.Sprintf("the store has no leader, and %s, the other of two hosts, is unreachable. If it will not return, "+
 			"see docs/deploy/two-hosts.md#continue-without-a-confirmation", lost.Name)
 	}

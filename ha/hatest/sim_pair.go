@@ -36,15 +36,16 @@ type pairHost struct {
 	m     *member
 	other *pairHost
 
-	votes   bool // according to the store
-	knows   int  // the number of voters according to the node's own data; 0 if it is not one of them
-	running bool
-	run     int // number of the node's process
-	joining bool
-	leaving bool
-	voter   pair.Voter
-	served  bool // the manager has seen the node run etcd
-	forked  bool // it runs a store of its own, which is not simulated; see superseded
+	votes     bool // according to the store
+	knows     int  // the number of voters according to the node's own data; 0 if it is not one of them
+	running   bool
+	run       int // number of the node's process
+	joining   bool
+	leaving   bool
+	voter     pair.Voter
+	served    bool // the manager has seen the node run etcd
+	contested bool // see pair.Voter
+	forked    bool // it runs a store of its own, which is not simulated; see superseded
 
 	clocks       pair.Clocks
 	suspendedAt  int64
@@ -55,6 +56,7 @@ type pairHost struct {
 	calls       int // the number of the attempt in progress, negated once it has ended
 	own         pair.OwnDevice
 	restUntil   time.Duration
+	peerPower   pair.Power  // see pair.View
 	ended       *pair.Ended // by the last confirmed power-off
 }
 
@@ -165,6 +167,7 @@ func (p *twoHosts) admit(h *pairHost) {
 			h.m.tell("store node becomes a voter")
 			h.votes = true
 			h.knows, h.other.knows = 2, 2
+			h.contested, h.other.contested = false, false
 		}
 	})
 }
@@ -192,6 +195,7 @@ func (p *twoHosts) managerStarted(m *member) {
 	}
 	h.leaving, h.ended = false, nil
 	h.served, h.own = false, pair.OwnDevice{}
+	h.peerPower = pair.PowerUnknown
 	h.rebootAfter = 0
 	h.endCall()
 	m.later(p.c.span(m.i, drawMisc, time.Millisecond, pair.ProbeInterval), func() { p.probe(h) })
@@ -280,7 +284,7 @@ func (p *twoHosts) probe(h *pairHost) {
 	}
 	probe := pair.Probe{
 		Began: h.clock(), Doubts: h.voter.Doubts, PeerOpen: o.serves() && o.votes && o.voter.Seal == 0 && p.linked(),
-		HostAnswered: h.voter.Seal != 0 && o.m.up && !o.suspended() && p.linked(),
+		Peer: h.peerPower, HostAnswered: (h.voter.Seal != 0 || h.voter.Unsure) && o.m.up && !o.suspended() && p.linked(),
 	}
 	run := h.run
 	finish := func() {

@@ -74,7 +74,7 @@ func doContinueByHand(p *twoHosts, m *member, _ string) error {
 	p.judge.faults++
 	p.tail = nil
 	h.votes, h.other.votes = true, false
-	h.knows = 1
+	h.knows, h.contested = 1, true
 	h.startNode(true)
 	p.electedAt = 0
 	p.forceFailover(m)

@@ -59,10 +59,14 @@ type pairAttempt struct {
 // decide begins the attempt that a report asks for.
 func (p *twoHosts) decide(h *pairHost, report pair.Report) {
 	c, m := p.c, h.m
-	if report.Works && !c.chance(m.i, drawMisc, 2) { // otherwise the result has overtaken the cancellation
+	if report.Calm() && !c.chance(m.i, drawMisc, 2) { // otherwise the result has overtaken the cancellation
 		h.endCall()
 	}
-	if report.Works || h.calls > 0 {
+	if report.Calm() {
+		h.peerPower = pair.PowerUnknown
+		return
+	}
+	if h.calls > 0 {
 		return
 	}
 	steps := pair.Decide(pair.Situation{Report: report, Rank: h.rank(), Own: h.own, Timeout: deviceTimeout, Resting: h.clock() < h.restUntil})
@@ -81,7 +85,7 @@ func (p *twoHosts) step(h *pairHost, a *pairAttempt, steps []pair.Step) {
 			return
 		}
 		if step.Call != pair.CallQueryOwn {
-			a.peerAnswered = power != pair.PowerUnknown
+			a.peerAnswered, h.peerPower = power != pair.PowerUnknown, power
 		} else if power != pair.PowerUnknown || a.peerAnswered {
 			h.own = h.own.After(power)
 		}
@@ -111,7 +115,7 @@ func (p *twoHosts) proceed(h *pairHost, a *pairAttempt) {
 		p.continueAlone(h, a.report.Seal, a.ended)
 	case a.report.Wait != 0 && h.voter.MayStart(a.report.Wait) == nil:
 		h.m.tell("store node starts, because %s is off", h.other.m.name)
-		h.voter.Cleared = true
+		h.voter.Cleared, h.contested = true, h.knows == 1
 	default:
 		h.restUntil = h.clock() + pair.Rest(h.clock()-a.began, deviceTimeout)
 	}

@@ -41,7 +41,9 @@ func (h *pairHost) tick() {
 		return
 	}
 	var pause time.Duration
-	if h.voter, pause = h.voter.Tick(h.clocks); pause > 0 {
+	h.voter.Contested = h.contested
+	h.voter, pause = h.voter.Tick(h.clocks)
+	if pause > 0 {
 		h.m.tell("store node notices a suspension of %v", pause.Round(time.Millisecond))
 	}
 }

@@ -117,6 +117,10 @@ func (g *generator) pairStory(at time.Duration) time.Duration {
 		g.add(after(0, time.Second), "continue-by-hand %s", other)
 		g.add(after(0, 3*time.Second), "%s", g.pick(cut, cut, "heal"))
 		g.add(at, "restart %s", one)
+		if g.oneIn(4) { // the former survivor finds the other host off
+			g.add(after(0, 2*time.Second), "suspend %s", other)
+			g.add(after(shortestSuspension, 4*time.Second), "awake all")
+		}
 		after(0, 3*time.Second)
 	default: // a process fails
 		g.add(at, "%s %s", g.pick("kill-node", "kill-store-node", "freeze", "kill-server"), one)

@@ -91,7 +91,7 @@ type survivor struct {
 	noted pair.Seal // under which the history has a power-off; owned by the attempt in progress
 }
 
-// peerAnswer is the last result of the other host's device since the store worked.
+// peerAnswer is the last result of the other host's device since the last calm report.
 type peerAnswer struct {
 	power pair.Power
 	err   error
@@ -140,21 +140,29 @@ func (s *survivor) probe(ctx context.Context) {
 	if succeeded := s.collect(); succeeded {
 		return // the report may be from before the node restarted
 	}
-	if err != nil || (!active && report.Wait == 0) {
+	if err != nil {
 		return // the supervisor reports a node that is down
 	}
-	s.outage.Store(!report.Works)
-	if report.Works {
-		s.workedAt, s.answer = time.Now(), peerAnswer{}
+	idle := !active && report.Wait == 0 // this manager fences no host, and the node needs no confirmation
+	calm := idle || report.Calm()
+	s.outage.Store(!idle && !report.Works)
+	if calm {
+		s.answer = peerAnswer{}
+	}
+	if idle || report.Works {
+		s.workedAt = time.Now()
 	}
 	s.publish(report)
 	switch {
-	case s.attempt == nil && report.Works:
+	case s.attempt != nil:
+		if s.attempt.isCheck != calm {
+			s.attempt.cancel() // the agent may not have sent its request yet
+		}
+	case idle:
+	case calm:
 		s.checkOwnDevice(ctx)
-	case s.attempt == nil:
+	default:
 		s.begin(ctx, report)
-	case s.attempt.isCheck != report.Works:
-		s.attempt.cancel() // the agent may not have sent its request yet
 	}
 }
 

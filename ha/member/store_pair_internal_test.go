@@ -32,6 +32,8 @@ type fakePair struct {
 	alone     bool
 	own       pair.Power // of m2; unknown means that its device does not answer
 	disarmed  bool
+	wait      pair.Seal
+	shadow    bool   // the manager is not in charge; never changed
 	onCall    func() // during a call of the device of m1
 }
 
@@ -44,6 +46,9 @@ func (f *fakePair) with(do func()) {
 func (f *fakePair) Probe(context.Context, pair.View) (r pair.Report, _ error) {
 	f.with(func() {
 		r = pair.Report{Works: f.lostAt.IsZero() || f.alone, Alone: f.alone, Armed: !f.disarmed}
+		if f.wait != 0 {
+			r = pair.Report{Wait: f.wait}
+		}
 		if !r.Works && r.Armed {
 			r.Seal, r.Silent = 7, time.Since(f.lostAt)
 		}
@@ -120,7 +125,7 @@ func runStandbySurvivor(t *testing.T, f *fakePair, node *fakeNode) *survivor {
 func runSurvivorOn(t *testing.T, store dcs.Store, f *fakePair, node *fakeNode) *survivor {
 	c := &Config{Cluster: "orders", Name: "m2", Fence: Fence{Hosts: []FenceHost{{Member: "m1"}}}}
 	c.Store.Embedded = &Embedded{Peers: []string{"m1=10.0.0.11", "m2=10.0.0.12"}}
-	s := newSurvivor(fixedConfig(c), f, store, func() bool { return true }, zap.NewNop())
+	s := newSurvivor(fixedConfig(c), f, store, func() bool { return !f.shadow }, zap.NewNop())
 	s.connect = func(*Config) (pairNode, func(), error) { return f, func() {}, nil }
 	s.reports.Store(&pairReports{warn: node.Warn, setFences: func(bool) {}})
 	runPart(t, s)
@@ -261,5 +266,24 @@ func TestPromotionRepeatsARefusedPowerOff(t *testing.T) {
 		if err := s.fencer.Fence(t.Context(), info); err != nil || !s.history.isOff("m1") {
 			t.Errorf("Fence() with a device that is busy for 3 s = %v, want success and a record", err)
 		}
+	})
+}
+
+// In shadow mode, the checks of the devices must resume once the store has started.
+func TestWaitInShadowModeEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var node fakeNode
+		f := &fakePair{shadow: true, own: pair.PowerOn, wait: 5}
+		s := runStandbySurvivor(t, f, &node)
+		wait.For(t.Context(), 5*time.Second)
+		node.wantAlarm(t, alarmHostUnreachable, "the host is on")
+		f.with(func() { f.wait, f.lostAt = 0, time.Now() })
+		wait.For(t.Context(), time.Minute)
+		node.wantAlarm(t, alarmHostUnreachable, "")
+		f.with(func() {
+			if s.outage.Load() || f.powerOffs != 0 {
+				t.Errorf("in shadow mode, the checks are suspended: %t, after %d requests to power off; want false and none", s.outage.Load(), f.powerOffs)
+			}
+		})
 	})
 }

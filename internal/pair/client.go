@@ -27,7 +27,7 @@ type View struct {
 	Passive bool `json:"passive,omitempty"`
 	// Problem says why the member does not continue without the other host. The node reports it as its own.
 	Problem string `json:"problem,omitempty"`
-	// Peer is the last answer of the other host's device since the store had a majority.
+	// Peer is the last answer of the other host's device since the last report that was calm.
 	Peer Power `json:"peer,omitempty"`
 }
 

@@ -103,8 +103,8 @@ func Decide(s Situation) []Step {
 	switch r := s.Report; {
 	case r.Wait != 0:
 		return s.query(s.Timeout, Step{Call: CallQueryOwn, Timeout: query, Optional: true})
-	case !r.Works && !r.Armed && !s.Resting:
-		return []Step{{Call: CallQuery, Timeout: s.Timeout}} // only for the operator; without a seal, the attempt has no effect
+	case (r.Unsure || (!r.Works && !r.Armed)) && !s.Resting:
+		return []Step{{Call: CallQuery, Timeout: s.Timeout}} // only for its answer; without a seal, the attempt has no effect
 	case r.Seal == 0:
 		return nil
 	}

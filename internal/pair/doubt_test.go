@@ -55,16 +55,31 @@ func TestProbeFromBeforeASuspensionDoesNotArm(t *testing.T) {
 	}
 }
 
-func TestOnlyVoterWaitsAfterALongSuspension(t *testing.T) {
-	for _, c := range []struct {
-		voters int
-		pause  time.Duration
-		waits  bool
-	}{{1, 5 * time.Second, false}, {1, 10 * time.Second, true}, {2, time.Hour, false}} {
+func TestOnlyVoterAfterASuspension(t *testing.T) {
+	const short, long = 3 * time.Second, 10 * time.Second
+	for name, c := range map[string]struct {
+		voters        int
+		contested     bool
+		pause         time.Duration
+		probe         pair.Probe
+		unsure, waits bool
+	}{
+		"too short for an operator":          {voters: 1, pause: short, probe: pair.Probe{Peer: pair.PowerOn}},
+		"the other host has a store":         {voters: 1, contested: true, pause: short, probe: pair.Probe{Peer: pair.PowerOn}, waits: true},
+		"the other host is on and silent":    {voters: 1, pause: long, probe: pair.Probe{Peer: pair.PowerOn}, waits: true},
+		"the other host's member is stopped": {voters: 1, pause: long, probe: pair.Probe{Peer: pair.PowerOn, HostAnswered: true}},
+		"the other host is off":              {voters: 1, pause: long, probe: pair.Probe{Peer: pair.PowerOff}},
+		"the device does not answer":         {voters: 1, contested: true, pause: long, unsure: true},
+		"one of two voters":                  {voters: 2, pause: time.Hour, probe: pair.Probe{Peer: pair.PowerOn}},
+	} {
 		v, clocks := running(c.voters)
+		v.Contested = c.contested
 		clocks.Steady += c.pause
-		if v, _ = v.Tick(clocks); v.Waits() != c.waits {
-			t.Errorf("one of %d voters waits after a suspension of %v: %t, want %t", c.voters, c.pause, v.Waits(), c.waits)
+		v, _ = v.Tick(clocks)
+		c.probe.Voters, c.probe.Doubts = c.voters, v.Doubts
+		c.probe.Read = true
+		if v, report := v.After(c.probe); report.Unsure != c.unsure || v.Waits() != c.waits {
+			t.Errorf("%s: the node is unsure: %t, and waits: %t; want %t and %t", name, report.Unsure, v.Waits(), c.unsure, c.waits)
 		}
 	}
 }
@@ -93,6 +108,7 @@ func TestSteps(t *testing.T) {
 		want []pair.Call
 	}{
 		"the store works":           {pair.Situation{Report: pair.Report{Works: true}}, nil},
+		"a node is unsure":          {pair.Situation{Report: pair.Report{Works: true, Armed: true, Unsure: true}}, []pair.Call{query}},
 		"a node waits":              {pair.Situation{Report: pair.Report{Wait: 1}}, []pair.Call{query, own}},
 		"a node is not armed":       {pair.Situation{Rank: pair.RankFirst}, []pair.Call{query}},
 		"the first turn":            {pair.Situation{Report: sealed(2 * time.Second), Rank: pair.RankFirst, Resting: true}, []pair.Call{off, own}},

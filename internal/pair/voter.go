@@ -36,6 +36,8 @@ type Probe struct {
 	PeerOpen bool
 	// HostAnswered is true if the other host accepted or refused a connection.
 	HostAnswered bool
+	// Peer is what the other host's device has answered since the node became unsure.
+	Peer Power
 	// Fresh is a seal that was never used. It is zero if the node could not continue alone, as with a failed disk.
 	Fresh Seal
 }
@@ -50,6 +52,11 @@ type Voter struct {
 	Armed bool
 	// Seal is set while an armed node has no majority. The node then reports that it is sealed, so its peer cannot become armed.
 	Seal Seal
+	// Contested is true if the other host may be the only voter of another store, and only wait for this host to be off.
+	// The node sets it from its saved state.
+	Contested bool
+	// Unsure is true if the node is the only voter, and the other host may have taken over during a suspension.
+	Unsure bool
 	// Doubts counts the calls of Disarm. A probe that spans one proves nothing.
 	Doubts int
 
@@ -70,9 +77,14 @@ type Report struct {
 	Seal  Seal `json:"seal,omitempty"`
 	// Wait is set while the node does not start etcd, because it is not cleared.
 	Wait Seal `json:"wait,omitempty"`
+	// Unsure asks the manager to query the other host's device, although the store works.
+	Unsure bool `json:"unsure,omitempty"`
 	// Silent is how long the other host has been lost, by a measure that is about the same on both hosts.
 	Silent time.Duration `json:"silent,omitempty"`
 }
+
+// Calm reports whether the manager has no reason to call the other host's device.
+func (r Report) Calm() bool { return r.Works && !r.Unsure }
 
 // Waits reports whether the node must not run etcd.
 func (v Voter) Waits() bool { return !v.Cleared }
@@ -94,8 +106,8 @@ func (v Voter) Tick(now Clocks) (Voter, time.Duration) {
 	if last == (Clocks{}) || pause <= maxPause {
 		return v, 0
 	}
-	if v.alone && pause >= longPause {
-		v.Cleared = false
+	if v.alone && (v.Contested || pause >= longPause) {
+		v.Unsure = true
 	}
 	return v.Disarm(), pause
 }
@@ -120,18 +132,32 @@ func (v Voter) After(p Probe) (Voter, Report) {
 	case v.Armed && v.Seal == 0 && p.Voters == 2:
 		v.Seal = p.Fresh
 	}
+	v = v.settle(p)
 	if !v.Waits() {
 		v.wait = 0
 	} else if v.wait == 0 {
 		v.wait = p.Fresh
 	}
-	r := Report{Works: p.Read, Alone: v.alone, Armed: v.Armed, Seal: v.Seal, Wait: v.wait}
+	r := Report{Works: p.Read, Alone: v.alone, Armed: v.Armed, Seal: v.Seal, Wait: v.wait, Unsure: v.Unsure}
 	if v.lost {
 		// For example, the last read succeeded at 10 s, and the other host refused connections until 13 s. At 15 s it has
 		// been silent for 2 s. Refusals count for 8 s at most, so the silence begins at 18 s at the latest.
 		r.Silent = p.Ended - max(v.workedAt, min(v.answeredAt, v.workedAt+patience))
 	}
 	return v, r
+}
+
+// settle ends the uncertainty after a suspension. The primary keeps running meanwhile, because a clock that is set looks the same.
+// The node gives up only if the other host is on and silent. One that answers has no store node, or shows its store.
+func (v Voter) settle(p Probe) Voter {
+	switch {
+	case !v.Unsure || p.Doubts != v.Doubts:
+	case p.Voters == 2 || p.HostAnswered || p.Peer == PowerOff:
+		v.Unsure = false
+	case p.Peer == PowerOn:
+		v.Unsure, v.Cleared = false, false
+	}
+	return v
 }
 
 var errOutdated = errors.New("since the device was called, the store has had a majority, its node has restarted, or this host was suspended")

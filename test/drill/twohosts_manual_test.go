@@ -6,6 +6,7 @@
 package drill
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -109,6 +110,29 @@ func TestTwoHostsWithTwoHistories(t *testing.T) {
 			p.Fatalf("%s acknowledged a row at %s, although %s has served another history", a.Member, p.timeOf(a), p.first)
 		}
 	}
+}
+
+// The host on which the operator has continued is suspended, so the former survivor finds it off, and starts. After the resumption,
+// the suspended host must give way.
+func TestTwoHostsSuspendedAfterTheManualSteps(t *testing.T) {
+	p := newPair(t, fencedOptions{})
+	if p == nil {
+		return
+	}
+	defer p.reportFailure()
+	p.loseSurvivorAndContinue()
+	p.powerOn(p.first)
+	p.awaitReason(p.first, "an operator may have continued")
+	resume := p.power[p.second].Suspend()
+	p.Until("writes on "+p.first.Name, func() bool { return p.primary() == p.first })
+	resume()
+	p.awaitReason(p.second, "an operator may have continued")
+	p.Await("the end of the writes on "+p.second.Name, func() error {
+		if execute(p.Context(), p.second, "CREATE TEMP TABLE probe (n int)") == nil {
+			return errors.New("it accepts writes")
+		}
+		return nil
+	})
 }
 
 // Both hosts are on one device that allows one login at a time. The standby's queries must not cost the primary its turn.

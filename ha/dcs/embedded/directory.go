@@ -61,6 +61,8 @@ type identity struct {
 	CloneOf string `json:"cloneOf,omitempty"`
 	// LeftTo is the only voter after this node has left a store of two.
 	LeftTo string `json:"leftTo,omitempty"`
+	// Contested is set from a recovery, or a start without the other of two hosts, until another node joins; see pair.Voter.
+	Contested bool `json:"contested,omitempty"`
 	// Doubts is set if the node has exited because the other of two hosts may have taken over.
 	Doubts bool `json:"doubts,omitempty"`
 }

@@ -134,7 +134,10 @@ func (n *node) saveMembership(self *control.Node) error {
 	if !self.Healthy || slices.EqualFunc(self.Members, n.identity().Members, same) {
 		return nil
 	}
-	return n.save(func(id *identity) { id.Members = self.Members })
+	return n.save(func(id *identity) {
+		id.Members = self.Members
+		id.Contested = id.Contested && len(self.Members) == 1
+	})
 }
 
 // checkpoint advances this node's generation counter and saves the counters of the other nodes.

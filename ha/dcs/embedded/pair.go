@@ -81,10 +81,11 @@ func (n *node) probe(ctx context.Context, body []byte) ([]byte, error) {
 	before, _ := n.pair.state()
 	self, s := n.status(), n.running()
 	voters, other := otherVoter(&self)
-	p := pair.Probe{Began: n.pair.clock.Since(), Doubts: before.Doubts}
+	p := pair.Probe{Began: n.pair.clock.Since(), Doubts: before.Doubts, Peer: view.Peer}
 	var knock sync.WaitGroup
-	if before.Seal != 0 {
-		knock.Go(func() { p.HostAnswered = answers(ctx, other.ControlAddress()) })
+	if before.Seal != 0 || before.Unsure {
+		address := peerAddress(&self, other)
+		knock.Go(func() { p.HostAnswered = answers(ctx, address) })
 	}
 	if voters == 2 && !before.Armed && !view.Passive {
 		status := n.client.Load().Status(ctx, other.Peer)

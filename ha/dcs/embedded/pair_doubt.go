@@ -58,16 +58,16 @@ func (n *node) tick() {
 	}
 	p.mu.Lock()
 	now := pair.Clocks{Steady: p.clock.Since(), Wall: time.Duration(time.Now().UnixNano()), Hardware: monotime.Hardware()}
+	p.voter.Contested = n.identity().Contested
 	voter, pause := p.voter.Tick(now)
 	p.voter = voter
 	n.publishSeal()
 	p.mu.Unlock()
-	if pause == 0 {
-		return
+	if pause > 0 {
+		n.log.Warn("this host was suspended, or its clock was set; it fences no host until it has reached the other one", zap.Duration("gap", pause))
 	}
-	n.log.Warn("this host was suspended, or its clock was set; it fences no host until it has reached the other one", zap.Duration("gap", pause))
 	if voter.Waits() && n.running() != nil {
-		n.log.Warn("restarting, because the other host may have taken over")
+		n.log.Warn("restarting, because the other host is on and unreachable, and may have taken over during the suspension")
 		n.recordDoubt()
 		n.exit()
 	}
@@ -140,12 +140,21 @@ func (n *node) outrankPeer() error {
 	}
 	self := n.status()
 	if voters, _ := otherVoter(&self); voters == 1 {
-		if err := n.save(func(id *identity) { id.Epoch = max(id.Epoch+1, time.Now().Unix()) }); err != nil {
+		outrank := func(id *identity) { id.Epoch, id.Contested = max(id.Epoch+1, time.Now().Unix()), true }
+		if err := n.save(outrank); err != nil {
 			return err
 		}
 	}
 	n.pair.unseen.Store(false)
 	return nil
+}
+
+// peerAddress returns the other host's control port, even if that host is no voter.
+func peerAddress(self *control.Node, other control.Member) string {
+	if i := slices.IndexFunc(self.Peers, func(p control.Peer) bool { return p.Name != self.Name }); other.ID == "" && i >= 0 {
+		return self.Peers[i].ControlAddress()
+	}
+	return other.ControlAddress()
 }
 
 // pairState returns a [pair.State].

@@ -148,7 +148,7 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 		return fmt.Errorf("cannot mark the records as outdated: %w", err)
 	}
 	epoch := nextEpoch(time.Now(), n.self.Name, &report)
-	if err := writeIdentity(target, identity{Cluster: n.cfg.Cluster, Name: n.self.Name, Epoch: epoch}); err != nil {
+	if err := writeIdentity(target, identity{Cluster: n.cfg.Cluster, Name: n.self.Name, Epoch: epoch, Contested: true}); err != nil {
 		return err
 	}
 	if err := n.dir.rename(target, n.dir.recovered()); err != nil {
