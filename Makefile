@@ -8,7 +8,7 @@ LONGTESTS := $(GO) run ./internal/testinfra/cmd/longtests
 demo dashboard test long: export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help demo dashboard test long ci check opengauss lint compat api generate packages release
+.PHONY: help demo dashboard test long ci check search opengauss lint compat api generate packages release
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -31,8 +31,11 @@ long: ## run the long and short tests that match RUN, such as RUN='^ha/postgres 
 ci: ## run the stages of CI, or only STAGES
 	@tools/with-postgres .ci/stages $(STAGES)
 
-check: ## run CI, all long tests, new seeds, all releases and the fuzz targets, or only STEPS; resumes after an interruption
+check: ## certify the last commit for a release with fixed seeds: CI, all long tests and all releases, or only STEPS; resumes after an interruption
 	@tools/with-postgres .ci/check $(STEPS)
+
+search: ## look for new faults with new seeds and the fuzz targets, or only STEPS (seeds tests fuzz)
+	@tools/with-postgres .ci/search $(STEPS)
 
 opengauss: ## run the tour on the real openGauss in GAUSSHOME, or only PARTS (lint streaming backup dcf storage sites); needs root; resumes after an interruption
 	@.ci/opengauss $(PARTS)
@@ -52,5 +55,5 @@ generate: ## update the operator's custom resource definition, deep-copy methods
 packages: ## build the Debian and RPM packages of the gausskit command in dist/, for VERSION and GOARCH
 	@packaging/build $(VERSION)
 
-release: ## build the next release in dist/release; requires that "make check" and "make opengauss" passed on this commit
+release: ## build the next release in dist/release; requires that "make check" and "make opengauss" passed on this code
 	@packaging/release
