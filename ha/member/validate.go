@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/format/configfile"
+	"github.com/gausskit/gausskit/internal/format/startcheck"
 )
 
 // Validate checks everything that does not depend on the host. It returns an error that joins one
@@ -220,7 +221,7 @@ func (k *checker) engine() {
 			}
 		}
 		cfg := c.opengauss()
-		k.take(cfg.Validate(), engineKeys)
+		k.take(startcheck.WithoutDoubts(cfg.Validate()), engineKeys) // the engine has the server decide those
 	default:
 		k.add(true, "engine", "%v: no such engine", c.Engine)
 	}

@@ -243,7 +243,8 @@ const maxSocketPath = 107
 func (c Config) socketPath() string { return filepath.Join(c.RunDir, ".s.PGSQL."+strconv.Itoa(c.Port)) }
 
 // Validate reports all problems that can be found without inspecting the machine, one per line,
-// each with the field, its value and the rule.
+// each with the field, its value and the rule. Its verdict on a parameter's value comes from the tables
+// of package conf; [New] has the server decide instead.
 func (c Config) Validate() error {
 	c = c.withDefaults()
 	v := &problems{}
@@ -344,10 +345,12 @@ func (c Config) validateParameters(v *problems) {
 			v.add("Parameters", "%s = %s: %w", name, value, ErrStandbyCluster)
 		case c.unsupported(name) != "":
 			v.add("Parameters", "%s = %s is not supported: %s", name, value, c.unsupported(name))
+		case name == "archive_command" && !(strings.Contains(value, "%p") && strings.Contains(value, "%f")):
+			v.doubt(name, fmt.Errorf("%s = %s is not supported: the server does not start unless the command has both %%p and %%f", name, value))
 		default:
 			if p, ok := conf.ParamByName(name); ok {
 				if err := p.Check(value); err != nil {
-					v.add("Parameters", "%w", err)
+					v.doubt(name, err)
 				}
 			}
 		}
@@ -356,7 +359,7 @@ func (c Config) validateParameters(v *problems) {
 		return // a conflict could follow from these errors
 	}
 	for _, conflict := range (startcheck.Values{Settings: ownValues(c.Parameters)}).Conflicts() {
-		v.add("Parameters", "%w", conflict)
+		v.add("Parameters", "%w", conflict.Doubt())
 	}
 }
 
@@ -365,6 +368,11 @@ type problems struct{ list []error }
 
 func (p *problems) add(field, format string, args ...any) {
 	p.list = append(p.list, fmt.Errorf("opengauss: config: %s: %w", field, fmt.Errorf(format, args...)))
+}
+
+// doubt adds a problem of a parameter that only the server can confirm.
+func (p *problems) doubt(name string, err error) {
+	p.add("Parameters", "%w", startcheck.Doubt{Name: name, Err: err})
 }
 
 func (p *problems) path(field, path string) {

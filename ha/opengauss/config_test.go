@@ -97,8 +97,8 @@ func TestUnknownReleases(t *testing.T) {
 		{"gaussdb (MogDB 5.0.7 build c4707384)", release.V503, release.V503, ""},
 		{"gaussdb (MogDB 5.0.7 build c4707384)", release.Release(99), release.Unknown, "Release(99)"},
 	} {
-		for _, name := range []string{"gaussdb", "gs_ctl", "gs_guc", "gs_initdb", "pg_controldata"} {
-			if err := os.WriteFile(filepath.Join(home, "bin", name), []byte("#!/bin/sh\necho '"+c.banner+"'\n"), 0o755); err != nil {
+		for _, name := range []string{"gaussdb", "gs_ctl", "gs_guc", "gs_initdb", "pg_controldata"} { // they reject every configuration
+			if err := os.WriteFile(filepath.Join(home, "bin", name), []byte("#!/bin/sh\necho '"+c.banner+"'\ntest $1 != -D\n"), 0o755); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -78,12 +78,13 @@ var (
 const applicationName = "gausskit:manager"
 
 // New validates the configuration, checks it against this machine, and reports all problems at
-// once. It does not touch the data or the server.
+// once. It does not touch the data or the server. Unlike [Config.Validate], it accepts a parameter
+// that the tables of package conf reject, if the installed gaussdb program accepts it.
 func New(cfg Config) (*Engine, error) {
 	if err := posix.Require(); err != nil {
 		return nil, fmt.Errorf("opengauss: cannot manage a server: %w", err)
 	}
-	list := []error{cfg.Validate()}
+	invalid := cfg.Validate()
 	defaultListen := cfg.Listen == ""
 	cfg = cfg.withDefaults()
 	e := &Engine{instance: instance{cfg: cfg, defaultListen: defaultListen, ops: postmaster.NewOperations()}}
@@ -93,10 +94,7 @@ func New(cfg Config) (*Engine, error) {
 	e.procs = gsproc.NewTracker(e.dir, cfg.Port)
 	e.background, e.end = context.WithCancel(context.Background())
 	e.stream = postmaster.NewStream(e.background, &e.workers)
-	if err := e.install(); err != nil {
-		list = append(list, err)
-	}
-	if err := errors.Join(list...); err != nil {
+	if err := e.install(invalid); err != nil {
 		e.end()
 		return nil, err
 	}
@@ -111,13 +109,14 @@ func New(cfg Config) (*Engine, error) {
 	return e, nil
 }
 
-// install finds the programs, their release, and the user that runs them.
-func (in *instance) install() error {
+// install finds the programs, their release, and the user that runs them. It returns its own problems together with
+// those of Config.Validate, except the doubts that the programs do not confirm.
+func (in *instance) install(invalid error) error {
 	v := &problems{}
 	as, err := in.findUser()
 	if err != nil {
 		v.add("OSUser", "%w", err)
-		return errors.Join(v.list...)
+		return errors.Join(invalid, v.list[0])
 	}
 	in.programs = &programs{dataDir: in.cfg.DataDir, life: in.background}
 	add := func(field, home string) {
@@ -131,12 +130,13 @@ func (in *instance) install() error {
 	if in.cfg.UpgradeHome != "" {
 		add("UpgradeHome", in.cfg.UpgradeHome)
 	}
-	if len(v.list) == 0 {
-		found := in.programs.current()
-		in.restore.Environment, in.archive.Environment = found.environment(), found.environment()
-		in.checkKnown(v)
+	if len(v.list) > 0 {
+		return errors.Join(invalid, errors.Join(v.list...))
 	}
-	return errors.Join(v.list...)
+	found := in.programs.current()
+	in.restore.Environment, in.archive.Environment = found.environment(), found.environment()
+	in.checkKnown(v)
+	return in.confirmDoubts(in.background, found, in.cfg.Parameters, errors.Join(invalid, errors.Join(v.list...)))
 }
 
 func (in *instance) connectTools() error {

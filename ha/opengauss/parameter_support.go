@@ -41,7 +41,6 @@ func (g givenParameters) number(name string) (n int64, ok bool) {
 
 // unsupported returns why the engine cannot run a server with a parameter's value, or "" if it can.
 func (c Config) unsupported(name string) string {
-	const leastReceiverBuffer = 32 << 10 // kB; postmaster.cpp: CheckExtremeRtoGUCConflicts
 	g := givenParameters(c.Parameters)
 	n, isNumber := g.number(name)
 	switch name {
@@ -61,17 +60,9 @@ func (c Config) unsupported(name string) string {
 		if filepath.Clean(g[name]) != filepath.Clean(c.DataDir) {
 			return "the manager could not find or stop a server that runs in another directory"
 		}
-	case "archive_command":
-		if !strings.Contains(g[name], "%p") || !strings.Contains(g[name], "%f") {
-			return "the server does not start unless the command has both %p and %f"
-		}
 	case "max_wal_senders":
 		if isNumber && n < 1 {
 			return "the server does not start as a primary or standby without WAL senders"
-		}
-	case "wal_receiver_buffer_size":
-		if workers, _ := g.number("recovery_parse_workers"); isNumber && workers > 1 && n < leastReceiverBuffer {
-			return "the server does not start with extreme RTO (recovery_parse_workers) if this buffer is smaller than 32MB"
 		}
 	}
 	return ""

@@ -43,7 +43,7 @@ func (e *Engine) SetParameters(ctx context.Context, parameters map[string]string
 	}
 	next.validateParameters(v)
 	e.programs.current().checkParameters(v, next.Parameters)
-	if err := errors.Join(v.list...); err != nil {
+	if err := e.confirmDoubts(ctx, e.programs.current(), next.Parameters, errors.Join(v.list...)); err != nil {
 		return nil, err
 	}
 	err = e.do(ctx, "set parameters", func(ctx context.Context) (err error) {
@@ -84,6 +84,7 @@ func (mc *managedConfig) setParameters(ctx context.Context, next map[string]stri
 	if len(change.values) > 0 {
 		mc.crashes.Reconfigured()
 		mc.log.Info("changed the server's parameters", zap.Strings("settings", slices.Sorted(maps.Keys(change.values))))
+		mc.warnOfDoubts()
 	}
 	if srv.PID == 0 {
 		return nil, nil
@@ -138,7 +139,7 @@ func (mc *managedConfig) writeParameters(ctx context.Context, next map[string]st
 }
 
 // editParameters sets the parameters in a file, and restores the lines of those that are no longer
-// configured. It rejects values that package conf knows to prevent the server from starting.
+// configured.
 func (mc *managedConfig) editParameters(f *conf.File, next map[string]string, written []string) error {
 	next = mc.withDual(next)
 	want, err := mc.isolatedValues(next)
@@ -156,9 +157,5 @@ func (mc *managedConfig) editParameters(f *conf.File, next map[string]string, wr
 			return err
 		}
 	}
-	c, err := gsconf.WithIncludes(f)
-	if err != nil {
-		return err
-	}
-	return mc.programs.current().Judge(c, nil)
+	return nil
 }

@@ -106,7 +106,7 @@ func waiting(file conf.Settings, rows []Row) (names []string) {
 		is, err := p.Parse(has)
 		want, werr := p.Parse(text)
 		if err != nil || werr != nil {
-			continue // lint reports values that prevent the server from starting
+			continue // CheckRestart reports values that prevent the server from starting
 		}
 		if is != want && (p.Kind != conf.KindText || !samePath(has, text)) {
 			names = append(names, name)

@@ -5,7 +5,6 @@ package opengauss
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -20,13 +19,11 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
-	"github.com/gausskit/gausskit/internal/host/command"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
-// A reload only logs an invalid value, with which the next start fails. The tables of package conf
-// cannot validate strings such as time zones. The engine therefore has the gaussdb program parse the
-// new file before it is saved, and compares pg_settings with the file after the reload.
+// A reload only logs an invalid value, with which the next start fails. The engine therefore has the gaussdb program
+// check the new file before it is saved, and compares pg_settings with the file after the reload.
 
 // parameterChange describes the effect of new parameters on postgresql.conf.
 type parameterChange struct {
@@ -53,14 +50,14 @@ func (mc *managedConfig) planParameters(ctx context.Context, next map[string]str
 	if len(c.values) == 0 {
 		return c, nil
 	}
-	fault, err := mc.parseFault(ctx, mc.programs.current(), f)
+	fault, err := mc.startFault(ctx, mc.programs.current(), f)
 	c.parsed = err == nil && fault == ""
 	if fault == "" {
 		return c, ctx.Err()
 	}
 	// A fault that the file already has must not block an unrelated change.
-	if known, err := mc.parseFault(ctx, mc.programs.current(), old); err == nil && digits.ReplaceAllString(known, "") != digits.ReplaceAllString(fault, "") {
-		return c, fmt.Errorf("the server would not start: %s", fault)
+	if known, err := mc.startFault(ctx, mc.programs.current(), old); err == nil && digits.ReplaceAllString(known, "") != digits.ReplaceAllString(fault, "") {
+		return c, fmt.Errorf("the server would not start: %s", explainFault(fault, mc.programs.current(), f))
 	}
 	return c, ctx.Err()
 }
@@ -82,45 +79,27 @@ func (mc *managedConfig) checkNextStart(ctx context.Context, in *installed) erro
 			return err
 		}
 	}
+	if c, _ := gsconf.WithIncludes(f); c != nil { // the trial reports a file that cannot be loaded
+		if err := in.CheckRedo(c.Effective()); err != nil {
+			return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, err)
+		}
+	}
 	return mc.checkParses(ctx, in, f)
 }
 
 // checkParses returns [ha.ErrWouldNotStart] if the programs reject a file.
 func (mc *managedConfig) checkParses(ctx context.Context, in *installed, f *conf.File) error {
-	fault, _ := mc.parseFault(ctx, in, f) // an inconclusive check does not block a restart
+	fault, _ := mc.startFault(ctx, in, f) // an inconclusive check does not block a restart
 	if fault == "" {
 		return nil
 	}
 	if plain, err := mc.parseFault(ctx, in, conf.Parse(gsdata.ConfFile, "")); err != nil || plain != "" {
 		return nil // the file is not the cause
 	}
-	return fmt.Errorf("%w: %s", ha.ErrWouldNotStart, fault)
+	return fmt.Errorf("%w: %s", ha.ErrWouldNotStart, explainFault(fault, in, f))
 }
 
-var (
-	digits   = regexp.MustCompile(`\d+`)                                // read-only
-	severity = regexp.MustCompile(`^.*?\b(LOG|WARNING|ERROR|FATAL): +`) // read-only
-)
-
-// parseFault has the gaussdb program read a copy of the file as it does at startup, and returns the
-// error that it reports, or "". With -C it exits before it uses the data directory (postmaster.cpp:
-// PostmasterMain).
-func (mc *managedConfig) parseFault(ctx context.Context, in *installed, f *conf.File) (fault string, err error) {
-	const timeout = 10 * time.Second
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	err = mc.conf.WithTrialCopy(f, func(dir string) error {
-		cmd := in.cmd(Program{Name: gsproc.Program, Args: []string{"-D", dir, "-C", "port"}})
-		cmd.Dir = dir
-		out, err := cmd.Run(ctx)
-		if exit, ok := errors.AsType[*command.ExitError](err); !ok || exit.Signal != "" {
-			return err
-		}
-		fault = severity.ReplaceAllString(whyFailed(strings.ReplaceAll(string(out.Stderr)+string(out.Stdout), dir, mc.cfg.DataDir)), "")
-		return nil
-	})
-	return fault, err
-}
+var digits = regexp.MustCompile(`\d+`) // read-only
 
 // runningSettings returns the rows of pg_settings by lower-case name. It opens a new session, which
 // has the values that the server has loaded, and thereby checks that the server admits sessions.

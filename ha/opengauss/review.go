@@ -6,6 +6,7 @@ package opengauss
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -31,12 +32,14 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 	if parameters[permanentSlots] != "" && slices.Contains(changed, permanentSlots) {
 		v.add("Parameters", "%s %s", permanentSlots, next.inadvisable(permanentSlots))
 	}
-	if len(v.list) > 0 {
-		return nil, errors.Join(v.list...)
-	}
-	if err := e.managed.lintParameters(parameters); err != nil || len(changed) == 0 {
+	confirm := func(found error) error { return e.confirmDoubts(ctx, e.programs.current(), parameters, found) }
+	if err := confirm(errors.Join(v.list...)); err != nil {
 		return nil, err
 	}
+	if err := confirm(e.managed.lintParameters(parameters)); err != nil || len(changed) == 0 {
+		return nil, err
+	}
+	v = &problems{}
 	if state, _ := e.dataState(); state == ha.DataPresent { // otherwise the file is yet to be written
 		if _, err := e.managed.planParameters(ctx, parameters); err != nil {
 			v.add("Parameters", "%w", err)
@@ -70,7 +73,7 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 	return restart, errors.Join(v.list...)
 }
 
-// lintParameters checks the type, unit and range of each value.
+// lintParameters returns the doubts about the type, unit and range of each value.
 func (mc *managedConfig) lintParameters(parameters map[string]string) error {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
@@ -83,7 +86,7 @@ func (mc *managedConfig) lintParameters(parameters map[string]string) error {
 	v := &problems{}
 	for _, p := range conf.Lint(c, mc.programs.current().Release) {
 		if p.Reason == conf.ReasonValue {
-			v.add("Parameters", "%s: %s", p.Name, p.Detail)
+			v.doubt(p.Name, fmt.Errorf("%s: %s", p.Name, p.Detail))
 		}
 	}
 	return errors.Join(v.list...)

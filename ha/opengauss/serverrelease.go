@@ -4,6 +4,7 @@
 package opengauss
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -33,9 +34,9 @@ func (in *installed) checkParameters(v *problems, parameters map[string]string) 
 		switch known := conf.Known(name); {
 		case in.Accepts(name):
 		case known == 0:
-			v.add("Parameters", "%s: not a parameter of any known release", name)
+			v.doubt(name, fmt.Errorf("%s: not a parameter of any known release", name))
 		default:
-			v.add("Parameters", "%s: not a parameter of release %s; supported by: %s", name, in.Release, known)
+			v.doubt(name, fmt.Errorf("%s: not a parameter of release %s; supported by: %s", name, in.Release, known))
 		}
 	}
 }

@@ -229,18 +229,8 @@ func (mc *managedConfig) configure(ctx context.Context, d duty) (changed map[str
 	return changed, nil
 }
 
-// lint rejects a configuration with which the server would not start.
-func (mc *managedConfig) lint() error {
-	c, err := mc.conf.Load()
-	if c == nil || err != nil {
-		return err
-	}
-	return mc.programs.current().Judge(c, nil)
-}
-
-// CheckRestart implements ha.RestartChecker. It runs the same checks on postgresql.conf as Start,
-// but skips the settings that Start rewrites. The gaussdb program then parses the file. Problems that
-// appear only later in a start, such as insufficient memory, are not found.
+// CheckRestart implements ha.RestartChecker. The gaussdb program checks the postgresql.conf that Start would
+// write. Problems that appear only later in a start, such as insufficient memory, are not found.
 func (e *Engine) CheckRestart(ctx context.Context) error {
 	return e.do(ctx, "check restart", func(ctx context.Context) error {
 		return cmp.Or(e.upgrader.checkCatalog(ctx), e.managed.checkRestart(ctx, e.programs.current()))
@@ -250,23 +240,6 @@ func (e *Engine) CheckRestart(ctx context.Context) error {
 func (mc *managedConfig) checkRestart(ctx context.Context, in *installed) error {
 	if mc.shared != nil {
 		return mc.checkSharedStart(ctx, in)
-	}
-	c, err := mc.conf.Load()
-	if c == nil || err != nil {
-		return err
-	}
-	fresh, err := mc.settings(duty{})
-	if err != nil {
-		return err
-	}
-	for f := range c.Files() {
-		gsconf.EndOverrides(f, fresh, nil)
-		for name := range fresh {
-			f.Unset(name)
-		}
-	}
-	if err := in.Judge(c, fresh); err != nil {
-		return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, err)
 	}
 	return mc.checkNextStart(ctx, in)
 }

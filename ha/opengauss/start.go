@@ -287,7 +287,8 @@ func (mc *managedConfig) prepare(ctx context.Context, d duty, mode ha.StartMode)
 	if err := errors.Join(err, mc.admit(ctx, false)); err != nil {
 		return err
 	}
-	return mc.lint()
+	mc.warnOfDoubts()
+	return nil
 }
 
 // recoveryGrace is how long Start waits for a standby to accept connections. After that time, Start
@@ -321,6 +322,9 @@ func (la *launcher) startFailure(exit error, logBegin int64) error {
 	}
 	if strings.Contains(text, "Address already in use") {
 		return fmt.Errorf("%w: %w", ErrPortInUse, failure)
+	}
+	if doubts := la.doubts(); len(doubts) > 0 {
+		return fmt.Errorf("%w; possible cause: %s", failure, doubts[0].Error())
 	}
 	return failure
 }

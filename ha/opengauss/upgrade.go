@@ -139,7 +139,8 @@ func (u *catalogUpgrade) check(ctx context.Context, span gausscatalog.Span, s *g
 	}
 	parameters := &problems{}
 	next.checkParameters(parameters, u.managed.parameters())
-	found := append(parameters.list, err, u.server.CheckFiles(ctx, old.Home, next.Home), engine.CheckProgram(filepath.Join(next.Home, "bin", "gsql")))
+	rejected := u.managed.confirmDoubts(ctx, next, u.managed.parameters(), errors.Join(parameters.list...))
+	found := []error{rejected, err, u.server.CheckFiles(ctx, old.Home, next.Home), engine.CheckProgram(filepath.Join(next.Home, "bin", "gsql"))}
 	if err := u.managed.checkRestart(ctx, next); err != nil {
 		found = append(found, fmt.Errorf("with the programs in %s: %w", next.Home, err))
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
@@ -48,7 +49,8 @@ func (c Config) CheckParameters(ctx context.Context) error {
 	if err != nil {
 		return e.failed("check parameters", err)
 	}
-	found = slices.Concat(found, contradictions(e.conf.Parameters(), e.conf.Setting), e.trial.missingFiles())
+	predicted := e.trial.confirmed(ctx, startConflicts(e.conf.Setting), c.Parameters, c.Access)
+	found = slices.Concat(found, predicted, contradictions(e.conf.Parameters(), e.conf.Setting), e.trial.missingFiles())
 	if len(found) == 0 {
 		if found, err = e.trial.startProblems(ctx, c.Parameters, c.Access); err != nil {
 			return e.failed("check parameters", err)
@@ -136,7 +138,42 @@ func suggestion(name string, known map[string]string) string {
 	return ""
 }
 
-// contradictions finds values that are valid individually, but stop the server or its replication.
+// number returns an integer setting, or standard if it is unset or in a form that only the server parses.
+func number(text string, standard int) int {
+	if n, err := strconv.ParseInt(text, 0, 32); err == nil {
+		return int(n)
+	}
+	return standard
+}
+
+// startConflicts predicts the combinations of values with which the server does not start.
+func startConflicts(setting func(string) string) (found []string) {
+	reserved := number(setting("superuser_reserved_connections"), 3) + number(setting("reserved_connections"), 0)
+	if number(setting("max_connections"), 100) <= reserved {
+		found = append(found, fmt.Sprintf("max_connections must exceed the %d reserved connections, or the server does not start", reserved))
+	}
+	oldest, newest := strings.ToLower(setting("ssl_min_protocol_version")), strings.ToLower(setting("ssl_max_protocol_version"))
+	if newest != "" && oldest > newest {
+		found = append(found, "ssl_min_protocol_version is higher than ssl_max_protocol_version")
+	}
+	return found
+}
+
+// confirmed returns the predictions if a trial start fails too, or if there is no database for a trial. Otherwise it
+// only logs them, because a wrong prediction must not block a change.
+func (st *startTrial) confirmed(ctx context.Context, predicted []string, parameters map[string]string, rules []string) []string {
+	current, err := st.currentFiles()
+	if len(predicted) == 0 || err != nil {
+		return predicted
+	}
+	if next, err := st.filesWith(current, parameters, rules); err != nil || st.trialWithoutData(ctx, next) != "" {
+		return predicted
+	}
+	st.log.Warn("a setting looks invalid; leaving the decision to the server", zap.Strings("doubt", predicted))
+	return nil
+}
+
+// contradictions finds parameters with which the server starts, but replication or archiving fails.
 // The setting function also returns the values in the server's own files.
 func contradictions(parameters map[string]string, setting func(string) string) (found []string) {
 	add := func(wrong bool, format string, args ...any) {
@@ -144,17 +181,11 @@ func contradictions(parameters map[string]string, setting func(string) string) (
 			found = append(found, fmt.Sprintf(format, args...))
 		}
 	}
-	number := func(text string, standard int) int {
-		if n, err := strconv.Atoi(text); err == nil {
-			return n
-		}
-		return standard
-	}
-	reserved := number(setting("superuser_reserved_connections"), 3) + number(setting("reserved_connections"), 0)
-	add(number(setting("max_connections"), 100) <= reserved, "max_connections must exceed the %d reserved connections, or the server does not start", reserved)
 	add(number(parameters["max_wal_senders"], 2) < 2, "max_wal_senders must be at least 2, or no standby can copy the database")
 	add(number(parameters["max_replication_slots"], 1) < 1, "max_replication_slots must be at least 1, because each standby uses a replication slot")
-	add(setting("archive_command") != "" && setting("archive_library") != "", "archive_library and archive_command cannot both be set")
+	if parameters["archive_command"] != "" || parameters["archive_library"] != "" {
+		add(setting("archive_command") != "" && setting("archive_library") != "", "archive_library and archive_command cannot both be set")
+	}
 	if isOn(parameters["sync_replication_slots"]) {
 		add(parameters["wal_level"] != "logical", "sync_replication_slots requires wal_level = logical")
 		add(!isOn(setting("hot_standby_feedback")), "sync_replication_slots requires hot_standby_feedback = on")
@@ -162,8 +193,6 @@ func contradictions(parameters map[string]string, setting func(string) string) (
 	for name := range parameters {
 		add(strings.HasPrefix(name, "gausskit.") && name != PermanentSlots, "%s is not a parameter; did you mean %s?", name, PermanentSlots)
 	}
-	oldest, newest := strings.ToLower(setting("ssl_min_protocol_version")), strings.ToLower(setting("ssl_max_protocol_version"))
-	add(newest != "" && oldest > newest, "ssl_min_protocol_version is higher than ssl_max_protocol_version")
 	return found
 }
 

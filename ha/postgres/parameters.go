@@ -10,8 +10,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
@@ -171,39 +169,8 @@ func (p *programs) checkParameters(ctx context.Context, next map[string]string) 
 		return err
 	}
 	defer func() { err = errors.Join(err, atomicfile.Remove(trial)) }()
-	if _, err := p.run(ctx, "postgres", nil, "-D", p.cfg.DataDir, "--config-file="+trial, "-C", "max_connections"); err != nil {
-		return err
-	}
-	// Values that are valid on their own can still conflict: the reserved connections must be fewer
-	// than max_connections (PostmasterMain in postmaster.c).
-	var connections, reserved int
-	for _, s := range []struct {
-		name string
-		sum  *int
-		from int // first major version with the setting
-	}{{"max_connections", &connections, 0}, {"superuser_reserved_connections", &reserved, 0}, {"reserved_connections", &reserved, 16}} {
-		if p.bin().Major < s.from {
-			continue
-		}
-		text, given := next[s.name]
-		if !given {
-			out, err := p.run(ctx, "postgres", nil, "-D", p.cfg.DataDir, "-C", s.name)
-			if err != nil {
-				return nil // the existing files are invalid, which the server reports at startup
-			}
-			text = strings.TrimSpace(out)
-		}
-		n, err := strconv.Atoi(text)
-		if err != nil {
-			return nil // a number format that only the server can parse
-		}
-		*s.sum += n
-	}
-	if reserved >= connections {
-		return fmt.Errorf("max_connections %d is too low: %d connections are reserved (superuser_reserved_connections), so the server would not start",
-			connections, reserved)
-	}
-	return nil
+	_, err = p.run(ctx, "postgres", nil, "-D", p.cfg.DataDir, "--config-file="+trial, "-C", "max_connections")
+	return err
 }
 
 // reloadAll reloads the configuration and waits until every process has been signaled. A new

@@ -85,12 +85,12 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 	before, err := os.ReadFile(file)
 	testkit.Must(t, err)
 	for want, bad := range map[string]map[string]string{
-		`unrecognized configuration parameter "work_men"`:            {"work_men": "7MB"},
-		`invalid value for parameter "work_mem": "seven"`:            {"work_mem": "seven"},
-		"primary_conninfo is managed by the engine":                  {"primary_conninfo": "host=elsewhere"},
-		"max_connections 3 is too low: 3 connections are reserved":   {"max_connections": "3"},
-		"max_connections 30 is too low: 40 connections are reserved": {"max_connections": "30", "superuser_reserved_connections": "40"},
-		`"Work Mem" is not a valid lower-case parameter name`:        {"Work Mem": "7MB"},
+		`unrecognized configuration parameter "work_men"`:     {"work_men": "7MB"},
+		`invalid value for parameter "work_mem": "seven"`:     {"work_mem": "seven"},
+		"primary_conninfo is managed by the engine":           {"primary_conninfo": "host=elsewhere"},
+		"must be less than":                                   {"max_connections": "3"},
+		"(40)":                                                {"max_connections": "30", "superuser_reserved_connections": "40"},
+		`"Work Mem" is not a valid lower-case parameter name`: {"Work Mem": "7MB"},
 	} {
 		if _, err := m.engine.SetParameters(ctx, m.with(bad)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %q", bad, err, want)
@@ -288,4 +288,17 @@ func (m *member) hasAll(ctx context.Context, t testing.TB, keys []string) {
 		testkit.Must(t, conn.QueryRow(ctx, "SELECT count(*) FROM rows WHERE key = ANY ($1)", keys).Scan(&found))
 		return found == len(keys)
 	})
+}
+
+// TestWrongPredictionBlocksNoChange uses TLS versions that contradict each other, which does not matter without TLS.
+func TestWrongPredictionBlocksNoChange(t *testing.T) {
+	ctx, m := newPrimary(t)
+	next := m.with(map[string]string{"ssl_min_protocol_version": "TLSv1.3", "ssl_max_protocol_version": "TLSv1.2"})
+	if _, _, err := m.engine.Review(ctx, next, m.cfg.Access, nil); err != nil {
+		t.Errorf("Review without TLS: %v", err)
+	}
+	next["max_connections"] = "3"
+	if _, _, err := m.engine.Review(ctx, next, m.cfg.Access, nil); err == nil || !strings.Contains(err.Error(), "3 reserved connections") {
+		t.Errorf("Review with 3 connections = %v, want an error about the reserved connections", err)
+	}
 }

@@ -97,6 +97,8 @@ func missingLibraries(setting, dir, list string) (missing []string) {
 		path := strings.Replace(name, "$libdir", dir, 1)
 		if !strings.Contains(path, "/") {
 			path = filepath.Join(dir, name)
+		} else if !filepath.IsAbs(path) {
+			continue // the server resolves it in the data directory
 		}
 		_, plain := os.Stat(path)
 		_, full := os.Stat(path + ".so")

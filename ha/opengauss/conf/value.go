@@ -4,6 +4,7 @@
 package conf
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -190,6 +191,9 @@ func parseBool(text string) (bool, error) {
 // enum parses an enum value. synchronous_commit also accepts Boolean values and the value "2".
 func (p Param) enum(text string) (string, error) {
 	s := strings.ToLower(text)
+	if slices.Contains(listEnums[:], p.Name) {
+		return p.enumList(s)
+	}
 	if p.Name == "synchronous_commit" {
 		switch s {
 		case "true", "yes", "1":
@@ -206,6 +210,33 @@ func (p Param) enum(text string) (string, error) {
 		}
 	}
 	return "", fmt.Errorf("want one of %s", strings.ReplaceAll(p.Values, "|", ", "))
+}
+
+// listEnums are the enums that take any number of their words (guc.cpp: config_enum_lookup_by_name).
+var listEnums = [...]string{"rewrite_rule", "sql_beta_feature"} // read-only
+
+// enumList parses a lower-case list of words, each of which may be in double quotes. The result is sorted, and is
+// "none" for an empty list.
+func (p Param) enumList(text string) (string, error) {
+	const none = "none"
+	if trimBlanks(text) == "" {
+		return none, nil
+	}
+	var words []string
+	for item := range strings.SplitSeq(text, ",") {
+		word := trimBlanks(item)
+		if len(word) > 1 && word[0] == '"' && word[len(word)-1] == '"' {
+			word = word[1 : len(word)-1]
+		}
+		if !slices.Contains(strings.Split(p.Values, "|"), word) {
+			return "", fmt.Errorf("want a comma-separated list of %s", strings.ReplaceAll(p.Values, "|", ", "))
+		}
+		if word != none {
+			words = append(words, word)
+		}
+	}
+	slices.Sort(words)
+	return cmp.Or(strings.Join(slices.Compact(words), ","), none), nil
 }
 
 // trimBlanks trims the characters that C treats as white space, all of which are ASCII.

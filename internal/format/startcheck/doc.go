@@ -3,6 +3,6 @@
 
 // Package startcheck finds the combinations of valid values with which openGauss does not start.
 // "gaussdb -C" exits before the server tests them (postmaster.cpp: CheckGUCConflicts). The lint command
-// and the engine share these rules, and the tests of package lint compare them with a real server.
+// reports them, and its tests compare them with a real server. The engine uses them only as a [Doubt].
 // Package dms has the rules for shared storage.
 package startcheck

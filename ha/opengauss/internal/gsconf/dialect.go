@@ -6,7 +6,6 @@ package gsconf
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"strconv"
 	"strings"
 
@@ -35,8 +34,8 @@ func (d Dialect) Accepts(name string) bool {
 	return d.Unlisted || d.Release != d.Release.Like() || d.Knows(name)
 }
 
-// CheckRedo rejects extreme RTO on a server that does not start with both that and hot_standby. "gaussdb -C" exits
-// before that test (postmaster.cpp: CheckExtremeRtoGUCConflicts).
+// CheckRedo rejects extreme RTO on a server that does not start with both that and hot_standby, which the engine
+// requires (postmaster.cpp: CheckExtremeRtoGUCConflicts).
 func (d Dialect) CheckRedo(settings map[string]string) error {
 	const name = "recovery_parse_workers"
 	if workers, _ := strconv.ParseInt(strings.TrimSpace(settings[name]), 0, 64); workers > 1 && (d.Lite || !d.Release.Can(release.ExtremeRTOReads)) {
@@ -45,19 +44,15 @@ func (d Dialect) CheckRedo(settings map[string]string) error {
 	return nil
 }
 
-// Judge returns the problems that would prevent a server from starting, after the start has rewritten some values.
-func (d Dialect) Judge(c *conf.Config, rewritten map[string]string) error {
-	next := map[string]string{}
-	maps.Copy(next, c.Effective())
-	maps.Copy(next, rewritten)
-	errs := []error{d.CheckRedo(next)}
-	for _, conflict := range (startcheck.Values{Settings: next}).Conflicts() {
-		errs = append(errs, conflict)
+// Doubts returns the reasons why, according to the tables, a server would not start with a configuration.
+func (d Dialect) Doubts(c *conf.Config) (found []startcheck.Doubt) {
+	for _, conflict := range (startcheck.Values{Settings: c.Effective()}).Conflicts() {
+		found = append(found, conflict.Doubt())
 	}
 	for _, p := range conf.Lint(c, d.Release) {
 		if p.Reason.IsFatal() && !(p.Reason == conf.ReasonUnknown && d.Accepts(p.Name)) {
-			errs = append(errs, errors.New(p.String()))
+			found = append(found, startcheck.Doubt{Name: strings.ToLower(p.Name), Err: errors.New(p.String())})
 		}
 	}
-	return errors.Join(errs...)
+	return found
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/format/startcheck"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -151,6 +152,20 @@ func Show(o Options, name string, stdout, stderr io.Writer) int {
 	}
 	fmt.Fprintln(stdout, c.text(name))
 	return 0
+}
+
+// refuseUnbuilt ends a start on an unfinished build. Like the real server, it first compares the settings with each other.
+func refuseUnbuilt(o Options, stderr io.Writer) int {
+	if c, _ := conf.Load(filepath.Join(o.Dir, "postgresql.conf")); c != nil { // a build may have left no file
+		values := c.Effective()
+		maps.Copy(values, o.Set)
+		if found := (startcheck.Values{Settings: values}).Conflicts(); len(found) > 0 {
+			fmt.Fprintf(stderr, " 0 [BACKEND] FATAL:  %s: %s\n", found[0].Name, found[0].Problem)
+			return 1
+		}
+	}
+	fmt.Fprintln(stderr, "gaussdb: Uncompleted build is detected")
+	return 2
 }
 
 // reload rereads postgresql.conf. If the file has an error, the current settings stay in effect.

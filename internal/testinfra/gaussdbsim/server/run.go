@@ -39,8 +39,7 @@ func (s *Server) file(name string) string {
 func Run(o Options, stderr io.Writer) int {
 	dir := datadir.Dir(o.Dir)
 	if dir.Exists(datadir.BuildStart) {
-		fmt.Fprintf(stderr, " 0 [BACKEND] FATAL:  %q exists, the data directory is not complete, build it again\n", datadir.BuildStart)
-		return 2
+		return refuseUnbuilt(o, stderr)
 	}
 	lock, err := dir.LockServer()
 	if err != nil {
