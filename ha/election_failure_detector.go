@@ -310,15 +310,16 @@ func (fd *failureDetector) switchoverGrace(old *Member) time.Duration {
 // down do not indicate that the primary has failed.
 //
 // An engine may also restart the server to follow another upstream. Only the duration of that action is
-// excused, so a standby that follows a dead primary again and again still comes to suspect it.
+// excused, so a standby that follows a dead primary again and again still comes to suspect it. That also applies to
+// an action that has failed, because the server may go on starting after a timeout.
 func (fd *failureDetector) noteStarted(o *Outcome) {
-	if o.Result != ResultDone || fd.state != StateStandby || !fd.holderServes() {
+	if fd.state != StateStandby || !fd.holderServes() {
 		return
 	}
-	switch o.Kind {
-	case ActStart:
+	switch {
+	case o.Kind == ActStart && o.Result == ResultDone:
 		fd.heardAt = fd.now
-	case ActFollow:
+	case o.Kind == ActStart, o.Kind == ActFollow:
 		fd.heardAt = min(fd.heardAt.Add(o.Ended.Sub(o.Began)), fd.now)
 	}
 }
@@ -346,7 +347,8 @@ func (fd *failureDetector) learn() {
 		return
 	}
 	replays := o.Recovering || (fd.awaitsFirstStream() && o.Applied.Behind(o.LSN) > MiB)
-	if replays && fd.state == StateStandby && fd.holderServes() {
+	starts := o.Running && !o.Answers && !fd.streamWatched
+	if (replays || starts) && fd.state == StateStandby && fd.holderServes() {
 		fd.heardAt = max(fd.heardAt, fd.in.View.ObsBegan) // the standby connects only after it has read its own WAL
 	}
 	if fd.streamWatched && (o.Silent > 0 || fd.in.View.ObsBegan < fd.heardAt.Add(fd.set.SuspectAfter)) {

@@ -17,11 +17,15 @@ func TestOwnRestartIsNotThePrimarysSilence(t *testing.T) {
 		name   string
 		before time.Duration // the silence before the restart
 		dead   bool          // the primary's manager is gone
+		result ha.Result
+		starts bool          // the server does not answer yet
 		want   time.Duration // the silence that counts
 	}{
-		{"only the restart", suspect / 2, false, suspect / 2},
-		{"silence before the restart", suspect, false, suspect},
-		{"a lost host", suspect / 2, true, suspect/2 + restart},
+		{"only the restart", suspect / 2, false, ha.ResultDone, false, suspect / 2},
+		{"a restart that times out", suspect / 2, false, ha.ResultUncertain, false, suspect / 2},
+		{"a server that is still starting", suspect / 2, false, ha.ResultUncertain, true, 0},
+		{"silence before the restart", suspect, false, ha.ResultDone, false, suspect},
+		{"a lost host", suspect / 2, true, ha.ResultDone, true, suspect/2 + restart},
 	} {
 		in := idleStandby()
 		c := in.View.Cluster
@@ -35,7 +39,8 @@ func TestOwnRestartIsNotThePrimarysSilence(t *testing.T) {
 		began := in.Now.Add(-restart)
 		in.Machine.Heard = began.Add(-x.before)
 		in.Machine.Flights[ha.LaneEngine] = ha.Flight{ID: 99, Kind: ha.ActFollow, Begun: began, Limit: time.Minute}
-		in.Outcomes = []ha.Outcome{{ID: 99, Kind: ha.ActFollow, Began: began, Ended: in.Now, Result: ha.ResultDone}}
+		in.Outcomes = []ha.Outcome{{ID: 99, Kind: ha.ActFollow, Began: began, Ended: in.Now, Result: x.result}}
+		in.View.Obs.Answers, in.View.ObsBegan = !x.starts, in.Now
 		in.View.Obs.Streaming = false
 		if got := in.Now.Sub(ha.Decide(in).Machine.Heard); got != x.want {
 			t.Errorf("%s: the primary counts as silent for %v, want %v", x.name, got, x.want)
