@@ -80,6 +80,9 @@ func (e *TermEntry) settled() bool {
 	if !oneOf(e.LossReason, lossAsynchronous, lossDegraded, lossUnconfirmed, lossUnseen) || e.Former != e.predecessor() {
 		return false
 	}
+	if e.Elected != 0 { // a DCF leader writes a commit to its WAL only after the majority has it
+		return false
+	}
 	had := e.Start // WAL that ends earlier was restored or damaged, and proves nothing
 	for _, v := range e.Candidates {
 		if v.Timeline == e.Parent {

@@ -286,6 +286,7 @@ func (d groupArbiter) recordElected() {
 	own := r.Holder == s.Name && r.Elected == g.Term && r.Promoted
 	switch {
 	case own && d.lock.recordedAsMine():
+		d.recordUnconfirmed()
 		return
 	case !own && r.Elected >= g.Term && !d.restored():
 		d.setProblem(cause.UnconfirmedLeader,
@@ -347,7 +348,22 @@ func (d groupArbiter) nextElected(g *Group) Reign {
 	case d.c.Pause.Starting:
 		next.Cause = causeStarted
 	}
+	// This server has the former leader's settings, so its own count even if that leader could not record them.
+	next.Unconfirmed = o.Unconfirmed
+	if next.Loss.Kind == LossSafe && r.Term != 0 && (r.Unconfirmed || o.Unconfirmed) {
+		next.Loss, next.LossReason = Loss{}, lossUnconfirmed
+	}
 	return next
+}
+
+// recordUnconfirmed keeps Reign.Unconfirmed current on the recorded leader.
+func (d groupArbiter) recordUnconfirmed() {
+	r, k := d.c.Reign, d.keys()
+	if r.Unconfirmed == d.in.View.Obs.Unconfirmed || !d.store.ready() || !d.leaseSure() {
+		return
+	}
+	r.Unconfirmed = d.in.View.Obs.Unconfirmed
+	d.store.commit(ActReign, dcs.Txn{If: d.lock.unchanged(), Then: []dcs.Op{{Key: k.reign(), Value: encode(r)}}})
 }
 
 // These are the possible causes of a term that begins with the database's own election: a majority

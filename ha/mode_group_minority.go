@@ -261,6 +261,9 @@ func groupLoss(c *Cluster, survivor MemberID, end MemberEnd, g *Group, before *M
 			in.Seen = append(in.Seen, MemberEnd{Member: m.Name, Timeline: m.Status.Timeline, LSN: m.Status.LSN})
 		}
 	}
+	if c.Reign.Unconfirmed { // such commits need not be in any member's WAL
+		return Loss{}
+	}
 	return JudgeLoss(in)
 }
 

@@ -95,6 +95,9 @@ type Reign struct {
 	// Elected is the DCF group's term in which the holder was elected (ArbitrationDCF only). At most
 	// one term of the cluster is recorded per DCF term, and Elected never decreases.
 	Elected Term `json:"elected,omitempty"`
+	// Unconfirmed is true while the holder may have acknowledged commits that the majority of its DCF group lacks
+	// (ArbitrationDCF only). The loss of the next term is then unknown. Older releases leave it unset.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 
 	// FailSafe is set while the holder may keep running without its lease (Settings.FailSafe). It
 	// lists the members that may take the leader lock.
