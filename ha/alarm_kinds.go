@@ -57,6 +57,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmPrimaryUnmanaged, severity: SeverityWarning},
 	{code: AlarmDegraded, severity: SeverityWarning},
 	{code: AlarmConnectionsFull, severity: SeverityWarning},
+	{code: "memory-full", severity: SeverityWarning},
 	{code: AlarmMinorityMode, severity: SeverityWarning},
 	{code: AlarmNoMainStandby, severity: SeverityWarning},
 	{code: AlarmSourceUnreachable, severity: SeverityWarning},

@@ -5,6 +5,7 @@ package opengauss
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -20,12 +21,21 @@ type assumptions struct {
 	effective atomic.Pointer[string] // copy of the field above, set once the server is known to use it
 	gap       engine.SyncGap
 	overrides commitOverrides
+	committed atomic.Uint64 // the WAL position up to which a DCF group has committed
 }
 
 func (a *assumptions) wrote(names string) {
 	if old := a.written.Load(); old == nil || *old != names {
 		a.written.Store(&names)
 	}
+}
+
+// observeGroup collects what checkAssumptions needs on a DCF leader.
+func (a *assumptions) observeGroup(ctx context.Context, c *Client, committed ha.LSN) error {
+	cause, err := a.overrides.groupCause(ctx, c)
+	a.gap.Suspect(cause)
+	a.committed.Store(uint64(committed))
+	return err
 }
 
 // checkAssumptions completes the observation of a server that answers. The before argument is the
@@ -35,8 +45,10 @@ func (mc *managedConfig) checkAssumptions(pid int, before *string, o *ha.Observa
 	if !o.Writable {
 		a.overrides.forget() // only a primary refreshes them
 	}
-	if mc.cfg.DCF { // the group confirms commits and elects its leader itself, so there is no gap to record
-		o.Warnings = o.Warnings.With(ha.AlarmUnconfirmedCommits, a.overrides.cause())
+	if mc.cfg.DCF {
+		if o.Writable {
+			a.gap.ObserveGroup(time.Now(), pid, ha.LSN(a.committed.Load()), o, mc.log)
+		}
 		return
 	}
 	o.Patience = mc.keep.patience()

@@ -204,7 +204,11 @@ type Downstream struct {
 
 // Senders returns the server's WAL senders. Builds are included, with the state [SenderBackup].
 func (c *Client) Senders(ctx context.Context) ([]Downstream, error) {
-	all, err := c.probeQuery(ctx, "SELECT * FROM pg_stat_get_wal_senders(); SELECT pid, application_name FROM pg_stat_replication")
+	const query = "SELECT * FROM pg_stat_get_wal_senders(); SELECT pid, application_name FROM "
+	all, err := c.probeQuery(ctx, query+"pg_stat_replication")
+	if lacksMemory(err) { // the joins of that view need much more
+		all, err = c.probeQuery(ctx, query+"pg_stat_get_activity(NULL)")
+	}
 	if err != nil {
 		return nil, err
 	}

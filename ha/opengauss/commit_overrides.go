@@ -31,6 +31,21 @@ func (co *commitOverrides) refresh(ctx context.Context, c *Client, dcf bool) {
 
 func (co *commitOverrides) forget() { co.found.Store(nil) }
 
+// groupCause returns why a DCF leader acknowledges commits without the majority, or "".
+func (co *commitOverrides) groupCause(ctx context.Context, c *Client) (string, error) {
+	values, err := c.settings(ctx, "synchronous_commit")
+	if err != nil {
+		return "", err
+	}
+	if !commitWaits(co.serverLevel(ctx, c, values[0], true), true) {
+		return "synchronous_commit is off in the server's configuration, so commits do not wait for the majority of the DCF group", nil
+	}
+	if co.found.Load() == nil { // a new leader must not report safe commits until its first inspection
+		co.refresh(ctx, c, true)
+	}
+	return co.cause(), nil
+}
+
 // cause names the roles and databases, or returns "" if none is known.
 func (co *commitOverrides) cause() string {
 	if found := co.found.Load(); found != nil {
@@ -39,18 +54,18 @@ func (co *commitOverrides) cause() string {
 	return ""
 }
 
-// serverLevel returns the synchronous_commit of a streaming primary, given the value that the session of c shows. That
+// serverLevel returns the synchronous_commit of a primary, given the value that the session of c shows. That
 // session can have an override itself, which no reload corrects. It is reported like the others, and leaves the
 // synchronous set in force for the remaining clients.
-func (co *commitOverrides) serverLevel(ctx context.Context, c *Client, shown string) string {
-	if commitWaits(shown, false) {
+func (co *commitOverrides) serverLevel(ctx context.Context, c *Client, shown string, dcf bool) string {
+	if commitWaits(shown, dcf) {
 		return shown
 	}
 	rows := c.probeRows(ctx, commitSourceQuery)
 	if len(rows) != 1 || !slices.Contains([]string{"database", "user", "database user"}, rows[0].Field("source")) {
 		return shown
 	}
-	co.refresh(ctx, c, false)
+	co.refresh(ctx, c, dcf)
 	if co.cause() == "" {
 		c.hangUp() // the session has outlived the override, and would hide a change of the file
 	}

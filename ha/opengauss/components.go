@@ -141,17 +141,20 @@ type monitor struct {
 }
 
 type monitorState struct {
-	observer  engine.Observer
-	inspector engine.Inspector
-	admission admissionWatch
-	files     *fileCheck
-	archiving archivingWatch
-	sharing   tablespace.Watch
-	replies   replies
-	recovery  recoveryMeter
-	warmer    warmer
-	other     otherManager
-	known     atomic.Int64 // PID of the server whose database is recorded as matching an upstream's; see knowSystem
+	observer   engine.Observer
+	inspector  engine.Inspector
+	admission  admissionWatch
+	memory     memoryWatch
+	logs       logLimiter
+	subscribed subscriptions
+	files      *fileCheck
+	archiving  archivingWatch
+	sharing    tablespace.Watch
+	replies    replies
+	recovery   recoveryMeter
+	warmer     warmer
+	other      otherManager
+	known      atomic.Int64 // PID of the server whose database is recorded as matching an upstream's; see knowSystem
 }
 
 // launcher starts and stops the server process.

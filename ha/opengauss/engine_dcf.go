@@ -167,7 +167,10 @@ func (mo *monitor) observeLeader(ctx context.Context, o *ha.Observation) error {
 	o.Group = mo.managed.group(p.Info)
 	o.Writable = o.Group.Role == ha.GroupLeader
 	o.RecoveryTime = outage.Election(p.Info.ElectionTimeout)
-	return nil
+	if !o.Writable {
+		return nil
+	}
+	return mo.managed.assumed.observeGroup(ctx, mo.watch, p.Commit)
 }
 
 // leavesGroup reports whether a leader that the engine is stopping has written its last checkpoint. It then stops DCF,

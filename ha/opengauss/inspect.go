@@ -22,13 +22,21 @@ func (mo *monitor) addInspection(pid int, o *ha.Observation) {
 	primary, end := o.Writable, o.LSN
 	commitsWait := o.Sync.K > 0
 	mo.inspector.Apply(pid, o, mo.inBackground, func(ctx context.Context) (engine.Inspection, error) {
+		mo.logs.limit(mo.instance)
+		mo.memory.inspect(ctx, pid, mo.watch)
 		found, err := mo.inspect(ctx, primary, end)
+		if lacksMemory(err) {
+			mo.memory.note(pid)
+		}
 		if err == nil && commitsWait {
 			found.WaitingCommit = mo.watch.waitingCommit(ctx)
 		}
 		return found, err
 	})
 	mo.admission.observe(mo.instance, pid, o)
+	if primary && (commitsWait || mo.cfg.DCF) {
+		mo.subscribed.report(o)
+	}
 	if _, missing := o.Warnings.Get(ha.AlarmFilesMissing); missing && !primary && o.Unfit == "" {
 		o.Unfit = engine.VolumeMissing
 	}
@@ -70,6 +78,7 @@ func (mo *monitor) inspect(ctx context.Context, primary bool, end ha.LSN) (found
 	}
 	if primary {
 		mo.managed.assumed.overrides.refresh(ctx, mo.watch, mo.cfg.DCF)
+		mo.subscribed.refresh(ctx, mo.watch, mo.cfg.DCF)
 		found.LongTransactions, _ = describeTransactions(ctx, mo.watch.probeQuery, ha.DefaultDrainTimeout) // only plans show them
 	}
 	if mo.other.managed.Load() {

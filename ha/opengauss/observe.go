@@ -16,7 +16,6 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/guc"
 	"github.com/gausskit/gausskit/internal/message/cause"
-	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // observeLimit bounds an observation whose context has no earlier deadline.
@@ -52,6 +51,7 @@ func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 	mo.noteExit()
 	defer mo.crashes.Report(&o)
 	defer mo.custodian.reportDoubts(&o)
+	defer mo.memory.report(srv.PID, &o)
 	o.Running = srv.Runs()
 	if srv.Astray {
 		mo.observeAstray(ctx, srv, &o)
@@ -82,10 +82,8 @@ func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 			mo.seen.keep(srv.PID, seen)
 			return seen, nil
 		}
-		if answers := refusesSession(err) || sqlstate.Is(err, noDatabase); answers && mo.seen.recall(srv.PID, &seen) {
-			seen.Streaming = seen.Streaming && stillReceives(srv.PID)
-			seen.ProblemCode, seen.Problem = cause.ManagerRejected, "the server is running but rejects the manager's login: "+err.Error()
-			return seen, nil
+		if last, responds := mo.observeDespite(ctx, err, srv.PID, seen); responds {
+			return last, nil
 		}
 		if p := mo.loginProblem(srv, err); p.Text != "" {
 			problems, o.ProblemCode = append(problems, p.Text), p.Code
@@ -98,7 +96,9 @@ func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 	if last := (ha.Observation{}); srv.PID != 0 && mo.seen.recall(srv.PID, &last) {
 		o.Timeline = max(o.Timeline, last.Timeline)
 	}
-	mo.seen.recallRecoveryTime(&o)
+	if !mo.subscribed.exist() { // a crashed subscriber is restarted, because it may have confirmed WAL that only it has
+		mo.seen.recallRecoveryTime(&o)
+	}
 	o.Silent = mo.stream.Silence()
 	o.Problem, o.Unserved = strings.Join(problems, "; "), state == ha.DataPresent && mo.control.unserved(ctx)
 	return o, nil
@@ -182,7 +182,7 @@ func (mo *monitor) observePrimary(ctx context.Context, o *ha.Observation) (err e
 	if err != nil || o.Role == ha.RoleNormal { // commits on a normal server never wait
 		return err
 	}
-	level := mo.managed.assumed.overrides.serverLevel(ctx, mo.watch, values[2])
+	level := mo.managed.assumed.overrides.serverLevel(ctx, mo.watch, values[2], false)
 	o.Sync, err = syncInForce(values[0], values[1], level, values[3])
 	if err != nil {
 		o.Problem = err.Error()

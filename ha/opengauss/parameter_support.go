@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/message/unsupported"
 )
 
@@ -112,6 +113,10 @@ func (c Config) inadvisable(name string) string {
 	case "archive_command":
 		if strings.ContainsAny(g[name], "|&;<>$`\"") {
 			return "openGauss splits the command at white space and runs it without a shell; put the shell syntax into a script"
+		}
+	case auditParameter:
+		if path := g[name]; !filepath.IsAbs(path) || engine.Within(c.DataDir, path) {
+			return "has no effect inside the data directory, where a rewind or a copy would overwrite the audit trail; the manager keeps it in the run directory"
 		}
 	case "primary_slotname":
 		return "the manager names each member's slot after the member, and never drops a slot with another name"

@@ -142,6 +142,12 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 		return err
 	}
 	co.launcher.keepUnarchived(ctx)
+	if err := co.managed.moveAudit(ctx, auditBeforeBuild); err != nil {
+		return err
+	}
+	if err := co.setLogsAside(full); err != nil {
+		return err
+	}
 	if err := co.dir.AboutToServe(); err != nil {
 		return err
 	}
@@ -199,6 +205,9 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 
 // finishData calls Config.AfterCopy, and updates the records about data that has been copied or rewound.
 func (co *copier) finishData(ctx context.Context, up ha.Upstream, op datacheck.Operation, method string) error {
+	if err := co.dir.RemoveCopiedAudit(); err != nil {
+		return err
+	}
 	if co.cfg.AfterCopy != nil {
 		if err := co.cfg.AfterCopy(ctx, up); err != nil {
 			return fmt.Errorf("cannot adapt the copied data directory: %w", err)

@@ -122,6 +122,7 @@ func (mc *managedConfig) isolatedValues(parameters map[string]string) (map[strin
 		return mc.shared.values(id.Isolate(parameters)), err
 	}
 	values := ownValues(id.Isolate(parameters))
+	mc.ownAuditValue(values)
 	if pin, _ := gausscatalog.ReadPin(mc.cfg.DataDir); pin != (gausscatalog.Pin{}) { // an error blocks only a start
 		values[gausscatalog.ModeParameter] = pin.Mode()
 	}

@@ -281,6 +281,7 @@ func (mc *managedConfig) prepare(ctx context.Context, d duty, mode ha.StartMode)
 	if _, err := mc.configure(ctx, d); err != nil {
 		return err
 	}
+	mc.secureAudit(ctx, auditAtStart)
 	if mc.programs.current().Knows(gsconf.NapParameter) {
 		err = mc.conf.ShortenNap(ctx)
 	}

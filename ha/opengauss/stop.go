@@ -59,7 +59,13 @@ func (e *Engine) Stop(ctx context.Context, how ha.StopMode) error {
 	if how == ha.StopFast {
 		defer e.launcher.skipSegmentSwitch(ctx)()
 	}
-	return e.failed("stop", e.launcher.stop(ctx, how))
+	if err := e.launcher.stop(ctx, how); err != nil {
+		return e.failed("stop", err)
+	}
+	if state, _ := e.dir.State(); state == ha.DataPresent && !e.conf.IsUnmanaged() { // Observe reports an unreadable directory
+		e.managed.secureAudit(ctx, auditAtStop)
+	}
+	return nil
 }
 
 func (la *launcher) stop(ctx context.Context, how ha.StopMode) error {

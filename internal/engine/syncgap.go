@@ -55,6 +55,16 @@ func (g *SyncGap) Suspect(cause string) {
 // observation. The server argument is the primary's process ID. The cause argument explains why
 // commits are not waiting for standbys; it is empty if synchronous replication is working.
 func (g *SyncGap) Observe(now time.Time, server int, cause string, o *ha.Observation, log *zap.Logger) {
+	g.observe(now, server, cause, o, log, func(end ha.LSN) bool { return flushedBySet(o, end) })
+}
+
+// ObserveGroup is like Observe for the leader of a DCF group that has committed its WAL up to the given position. The
+// cause comes from Suspect.
+func (g *SyncGap) ObserveGroup(now time.Time, server int, committed ha.LSN, o *ha.Observation, log *zap.Logger) {
+	g.observe(now, server, "", o, log, func(end ha.LSN) bool { return committed >= end })
+}
+
+func (g *SyncGap) observe(now time.Time, server int, cause string, o *ha.Observation, log *zap.Logger, confirmed func(ha.LSN) bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.server != server {
@@ -77,7 +87,7 @@ func (g *SyncGap) Observe(now time.Time, server int, cause string, o *ha.Observa
 	case g.end == 0:
 		g.until, g.end = now, o.LSN
 	}
-	if g.cause != "" && g.end != 0 && flushedBySet(o, g.end) {
+	if g.cause != "" && g.end != 0 && confirmed(g.end) {
 		g.summary = fmt.Sprintf("commits may have been acknowledged without a synchronous standby from %s to %s: %s",
 			g.from.UTC().Format(time.RFC3339), g.until.UTC().Format(time.RFC3339), g.cause)
 		g.cause = ""

@@ -185,7 +185,7 @@ func (h Host) addDatabase(p *Plan) error {
 func (h Host) isState(entry fs.DirEntry) bool {
 	name := entry.Name()
 	for _, pattern := range []string{claimName, "volume", restore.TablespaceList, restore.FormerList, "set-aside*", asidePrefix + "*", "*." + asidePrefix + "*",
-		"replaced-*", "gausskit-verify-*", "log", "*.log", "*.log.*", "*.lock", ".*"} {
+		"replaced-*", "gausskit-verify-*", "gausskit-audit*", "log", "*.log", "*.log.*", "*.lock", ".*"} {
 		if stays, _ := filepath.Match(pattern, name); stays { // the patterns are valid
 			return false
 		}

@@ -69,6 +69,13 @@ var alarmAdvice = append([]advice{ // read-only
 			"`max_connections`.",
 	},
 	{
+		code:     "memory-full",
+		messages: []string{"the server is at its memory limit, so some statements and logins fail; end the sessions that use the most, or raise max_process_memory"},
+		do: "Find the sessions with `SELECT sessid, sum(totalsize) FROM gs_session_memory_detail GROUP BY 1 ORDER BY 2 DESC LIMIT 5`, and repeat " +
+			"that query if it fails too. The number after the dot is the `sessionid` in `pg_stat_activity`. Close those sessions, or end them with " +
+			"`pg_terminate_session(pid, sessionid)`. If the load is normal, raise `max_process_memory`.",
+	},
+	{
 		code:     "no-failover-candidate",
 		messages: []string{"no member could take over from m1: …"},
 		do: "For at least one member, fix the reason why it cannot take over. If the store would lose its majority, start the voter that " +
@@ -183,7 +190,8 @@ var alarmAdvice = append([]advice{ // read-only
 		code:     "unconfirmed-commits",
 		messages: []string{},
 		do: "If a configuration file or `ALTER SYSTEM` changed the setting, the manager restores it; use `gausskit edit-config` to change " +
-			"durability. If `synchronous_commit` is set for a role or database, run `ALTER ROLE ... RESET synchronous_commit` or `ALTER " +
+			"durability. With DCF, run `gs_guc reload -D DATADIR -c synchronous_commit=on` on the leader. " +
+			"If `synchronous_commit` is set for a role or database, run `ALTER ROLE ... RESET synchronous_commit` or `ALTER " +
 			"DATABASE ... RESET synchronous_commit` and reconnect its sessions. If a replication client uses a member's name, stop the client " +
 			"or give it another `application_name`. If the setting is intended, run `gausskit accept unconfirmed-commits --reason TEXT`.",
 	},

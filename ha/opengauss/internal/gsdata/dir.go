@@ -61,8 +61,10 @@ func (d *Dir) Write(path string, content []byte) error {
 
 // Empty removes the contents of the data directory, but not the directory itself. It stays in that directory if a
 // volume is mounted over it meanwhile.
-func (d *Dir) Empty() error {
-	root, err := os.OpenRoot(d.DataDir)
+func (d *Dir) Empty() error { return emptyDir(d.DataDir) }
+
+func emptyDir(dir string) error {
+	root, err := os.OpenRoot(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
