@@ -48,7 +48,8 @@ func TestServerAtItsMemoryLimitResponds(t *testing.T) {
 			if err != nil || !o.Answers || !o.Writable || o.Closed || !o.Sync.Equal(set) {
 				t.Fatalf("Observe = %+v, %v; want a primary that responds", o, err)
 			}
-			if all++; o.Repeated {
+			all++
+			if o.Repeated {
 				failed++
 			}
 			return time.Since(began) > 10*time.Second && raises("memory-full")(o)

@@ -71,7 +71,8 @@ func (mc *managedConfig) isBare(f *conf.File) bool {
 		if ours || isManaged(s.Name) || strings.HasPrefix(s.Name, gsconf.OriginalPrefix) {
 			continue
 		}
-		if s.Name != gsconf.NodeParameter && s.Name != pruneParameter {
+		ownAudit := s.Name == auditParameter && gsdata.IsAuditDir(s.Value)
+		if s.Name != gsconf.NodeParameter && s.Name != pruneParameter && !ownAudit {
 			return false
 		}
 	}

@@ -48,7 +48,7 @@ func (m *member) executeAsInitialUser(t *testing.T, statements ...string) {
 	ctx := t.Context()
 	user, err := m.queryIn(ctx, "postgres", "SELECT rolname FROM pg_roles WHERE oid = 10")
 	noError(t, err)
-	conn, err := gausspgx.Connect(ctx, fmt.Sprintf("host=%s.run port=%d user=%s dbname=postgres", m.cfg.DataDir, m.cfg.Port+1, user[0][0]))
+	conn, err := gausspgx.Connect(ctx, fmt.Sprintf("host=%s.run port=%d user=%s dbname=postgres password=Gauss_123", m.cfg.DataDir, m.cfg.Port+1, user[0][0]))
 	noError(t, err)
 	defer conn.Close(ctx)
 	for _, statement := range statements {
