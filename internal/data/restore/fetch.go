@@ -32,6 +32,8 @@ const workDir = "gausskit.restoring"
 // A promotion archives the end of the old timeline as NAME.partial. The server asks for NAME only if the archive lacks
 // the new timeline's first segment, which has the same WAL. The script then provides the incomplete file.
 //
+// For a restore to a time, the script also shows each segment to serveWAL.
+//
 // An exit code above 125 is fatal to the server. Lower codes mean that the archive has ended.
 const afterFetch = `code=$1 name=$2 path=$3 dir=` + workDir + `
 if [ $code != 0 ]; then
@@ -42,6 +44,7 @@ if [ $code != 0 ]; then
 	echo $name >$dir/` + partialFile + `
 fi
 case $name in *.history) exit 0; esac
+[ ! -p $dir/request ] || /bin/sh $dir/fetch $name $path || exit 255
 
 size=$(wc -c <$path) timeline=${name%????????????????} rest=${name#????????}
 start=$(((0x${rest%????????} << 32) + 0x${rest#????????} * size))

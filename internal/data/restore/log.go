@@ -15,9 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Replay collects what a program's output says about a restore. The server's log is the only
-// evidence that a target was reached, because openGauss and PostgreSQL 12 start normally when the
-// archive ends before the target.
+// Replay collects what a program's output says about a restore. openGauss and PostgreSQL 12 start normally when
+// the archive ends before the target, so their exit status says nothing about it. A target time is also checked against the WAL.
 type Replay struct {
 	Ready      bool   // recovery has ended, and the server accepts connections
 	Segment    string // the last WAL segment that was fetched from the archive
@@ -99,6 +98,13 @@ func (r *Replay) commitTime() int64 {
 		}
 	}
 	return 0
+}
+
+// noteCommit replaces LastCommit with a time in Unix nanoseconds, unless that is the same.
+func (r *Replay) noteCommit(at int64) {
+	if at != r.commitTime() {
+		r.LastCommit = time.Unix(0, at).UTC().Format(time.DateTime + ".999999-07")
+	}
 }
 
 // explain adds the most relevant line of output to a program's failure.

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -30,6 +31,7 @@ import (
 // WAL. The server therefore only requests each file, through a named pipe. This process runs the configured
 // command, and reads the segment before the server does: to replay a CREATE TABLESPACE, the server deletes
 // its subdirectory of that location (tablespace.cpp: create_tablespace_directories).
+// PostgreSQL runs the command itself, and uses the pipe only to show the result to a [targetWatch].
 
 // requestScript passes its arguments to serveWAL, and exits with the reply. It opens the pipes in a way
 // that does not block, and fails if this process has exited.
@@ -81,17 +83,22 @@ func (j *Job) WriteRecoveryFile(plan Recovery) error {
 // walService answers the requests of one server.
 type walService struct {
 	*Job
-	used []string // the tablespace directories of other servers
+	used  []string // the tablespace directories of other servers
+	watch *targetWatch
 }
 
-// serveWAL checks the WAL inside an openGauss backup, and then answers the server's requests until stop is
+// serveWAL checks the WAL inside a backup, and then answers the server's requests until stop is
 // called. That function returns the error for which a request was refused.
-func (j *Job) serveWAL(ctx context.Context) (stop func() error, err error) {
-	if j.Format != walfile.OpenGauss {
+func (j *Job) serveWAL(ctx context.Context, watch *targetWatch) (stop func() error, err error) {
+	isGauss := j.Format == walfile.OpenGauss
+	if !isGauss && watch == nil {
 		return func() error { return nil }, nil
 	}
-	s := &walService{Job: j, used: usedTablespaces(j.DataDir)}
-	if j.storage == nil { // shared storage has no absolute locations
+	s := &walService{Job: j, used: usedTablespaces(j.DataDir), watch: watch}
+	if err := privilege.In(s.DataDir, s.Account.Owner, func() error { return watch.readBackup(ctx) }); err != nil {
+		return nil, fmt.Errorf("cannot read the WAL inside the backup: %w", err)
+	}
+	if isGauss && j.storage == nil { // shared storage has no absolute locations
 		if err := s.checkTablespaces(ctx, j.walDir(), j.backup.redo); err != nil {
 			return nil, err
 		}
@@ -149,20 +156,17 @@ func (s *walService) serve(ctx context.Context, requests, replies, log *os.File)
 		return err
 	}
 	defer failures.Close()
-	fetch := s.fetchTo
-	if s.storage != nil {
-		fetch = s.deliver
+	answer := s.provide
+	if s.Format == walfile.PostgreSQL {
+		answer = s.inspect
+	} else if s.storage != nil {
+		answer = s.deliver
 	}
 	for lines := bufio.NewScanner(requests); lines.Scan(); {
 		name, path, _ := strings.Cut(lines.Text(), " ")
-		path = filepath.Join("pg_xlog", filepath.Base(path))
-		code, err := fetch(ctx, name, path, log)
-		switch {
-		case err != nil:
-		case code != 0:
+		code, err := answer(ctx, name, filepath.Join(filepath.Base(s.walDir()), filepath.Base(path)), log)
+		if err == nil && code != 0 {
 			_, err = fmt.Fprintln(failures, name, code)
-		case IsSegment(name) && s.storage == nil:
-			err = s.checkSegment(ctx, name, path)
 		}
 		if ctx.Err() != nil {
 			return nil // the server has exited, or is being stopped
@@ -174,6 +178,34 @@ func (s *walService) serve(ctx context.Context, requests, replies, log *os.File)
 		}
 	}
 	return nil
+}
+
+// provide fetches a file that openGauss has requested.
+func (s *walService) provide(ctx context.Context, name, path string, log io.Writer) (code int, err error) {
+	if code, err := s.fetchWatched(ctx, name, path, log); code != 0 || err != nil || !IsSegment(name) {
+		return code, err
+	}
+	return 0, s.checkSegment(ctx, name, path)
+}
+
+// fetchWatched is like fetchTo, and shows a segment to the watch. A segment that the watch withholds counts as absent.
+func (s *walService) fetchWatched(ctx context.Context, name, path string, log io.Writer) (code int, err error) {
+	if code, err := s.fetchTo(ctx, name, path, log); code != 0 || err != nil {
+		return code, err
+	}
+	return s.inspect(ctx, name, path, log)
+}
+
+// inspect shows a file that was fetched to the watch.
+func (s *walService) inspect(ctx context.Context, name, path string, _ io.Writer) (code int, err error) {
+	if !IsSegment(name) {
+		return 0, nil
+	}
+	remains, err := s.watch.receive(ctx, name, path)
+	if err != nil || !remains {
+		return 1, err
+	}
+	return 0, nil
 }
 
 // checkSegment calls checkTablespaces for a fetched segment. A record can begin in the previous one, which

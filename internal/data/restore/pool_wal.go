@@ -102,7 +102,11 @@ func (j *Job) laterPiece(s survey) string {
 // deliver fetches a file that a server on shared storage has requested, and copies it to the given path in a volume group.
 func (s *walService) deliver(ctx context.Context, name, path string, log io.Writer) (code int, err error) {
 	local := filepath.Join(workDir, "requested")
-	if code, err := s.fetchTo(ctx, name, local, log); code != 0 || err != nil {
+	code, err = s.fetchWatched(ctx, name, local, log)
+	if code != 0 && IsSegment(name) && slices.Contains(s.inBackup, name) {
+		s.watch.skip(name)
+	}
+	if code != 0 || err != nil {
 		return code, err
 	}
 	if err := s.storage.Put(ctx, filepath.Join(s.DataDir, local), s.storage.WAL+"/pg_xlog/"+filepath.Base(path)); err != nil {

@@ -52,7 +52,11 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 		return err
 	}
 	before, empty := j.surveyArchive(ctx), j.emptyTablespaces()
-	stop, err := j.serveWAL(ctx)
+	watch, err := j.watchTarget(plan)
+	if err != nil {
+		return err
+	}
+	stop, err := j.serveWAL(ctx, watch)
 	if err != nil {
 		return err
 	}
@@ -60,8 +64,13 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 	if err := cmp.Or(stop(), j.blockedTablespace(), checkDropped(empty)); err != nil {
 		return err
 	}
+	replay.stopped = replay.stopped || watch.cuts()
+	replay.noteCommit(watch.lastCommit(replay.commitTime()))
 	if err := replay.Verdict(plan, err); err != nil {
 		return j.explainFailure(err, plan, &replay, before)
+	}
+	if err := watch.check(replay.End); err != nil {
+		return err
 	}
 	if j.end, err = j.checkEnd(ctx, plan, &replay, before); err != nil {
 		return err

@@ -49,14 +49,15 @@ func (f Format) describe(rec *record, header, body []byte, magic uint16) {
 	if f == OpenGauss && manager == managerDatabase {
 		describeMove(rec, info, data)
 	}
-	if f == OpenGauss && manager == managerXact && info&0x70 == infoCommitPrepared {
-		data = data[min(8, len(data)):] // xl_xact_commit_prepared begins with the transaction ID
+	rec.rollback, rec.prepared = f.isRollback(manager, info), endsPrepared(manager, info)
+	if f == OpenGauss && rec.prepared {
+		data = data[min(8, len(data)):] // xl_xact_commit_prepared and xl_xact_abort_prepared begin with the transaction ID
 	}
 	rec.time = f.timeOf(rec, f == PostgreSQL && manager == managerXLog && info == infoEndOfRecovery, data)
 }
 
-// timeOf returns the time of a commit, or of a record with which a PostgreSQL timeline can begin
-// (xl_xact_commit, xl_end_of_recovery and CheckPoint). It is zero for other records.
+// timeOf returns the time of a commit or rollback, or of a record with which a PostgreSQL timeline can begin
+// (xl_xact_commit, xl_xact_abort, xl_end_of_recovery and CheckPoint). It is zero for other records.
 func (f Format) timeOf(rec *record, endsRecovery bool, data []byte) time.Time {
 	const epoch = 946684800 // 2000-01-01 in Unix seconds
 	checkpointTimeAt := 64
@@ -64,7 +65,7 @@ func (f Format) timeOf(rec *record, endsRecovery bool, data []byte) time.Time {
 		checkpointTimeAt = 72
 	}
 	switch {
-	case (rec.commit || endsRecovery) && len(data) >= 8:
+	case (rec.commit || rec.rollback || endsRecovery) && len(data) >= 8:
 		return time.UnixMicro(epoch*1e6 + int64(binary.NativeEndian.Uint64(data))).UTC()
 	case f == PostgreSQL && rec.shutdown && len(data) >= checkpointTimeAt+8:
 		// The time is in whole seconds, so it is rounded up. The limits reject another layout.

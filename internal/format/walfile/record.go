@@ -36,8 +36,11 @@ const (
 	infoSwitch           = 0x40
 	infoEndOfRecovery    = 0x90
 	infoCommit           = 0x00
+	infoAbort            = 0x20
 	infoCommitPrepared   = 0x30
+	infoAbortPrepared    = 0x40
 	infoCommitCompact    = 0x60 // openGauss only
+	infoAbortWithXID     = 0x70 // openGauss only
 )
 
 // headerSize returns the size of a record header. In both formats, the last eight bytes of the
@@ -51,7 +54,19 @@ func (f Format) headerSize() int {
 
 func (f Format) isCommit(manager, info byte) bool {
 	op := info & 0x70
-	return manager == managerXact && (op == infoCommit || op == infoCommitPrepared || (f == OpenGauss && op == infoCommitCompact))
+	compact := f == OpenGauss && op == infoCommitCompact
+	return manager == managerXact && (op == infoCommit || op == infoCommitPrepared || compact)
+}
+
+func (f Format) isRollback(manager, info byte) bool {
+	op := info & 0x70
+	withXID := f == OpenGauss && op == infoAbortWithXID
+	return manager == managerXact && (op == infoAbort || op == infoAbortPrepared || withXID)
+}
+
+func endsPrepared(manager, info byte) bool {
+	op := info & 0x70
+	return manager == managerXact && (op == infoCommitPrepared || op == infoAbortPrepared)
 }
 
 // status is the result of reading one record.
@@ -68,6 +83,8 @@ type record struct {
 	start  wal.LSN
 	end    wal.LSN // where the next record begins
 	commit bool
+	// prepared is true if the record commits or rolls back a prepared transaction.
+	rollback, prepared bool
 	// previous is the start of the record before this one.
 	previous wal.LSN
 	checksum uint32

@@ -70,7 +70,7 @@ type Beginning struct {
 // ctx is done.
 func (l *Log) Beginning(ctx context.Context, start wal.LSN) (b Beginning, err error) {
 	err = l.each(ctx, start, func(rec record, _ wal.LSN) {
-		if b.Time.IsZero() && !rec.time.IsZero() {
+		if b.Time.IsZero() && !rec.time.IsZero() && !rec.rollback {
 			b = Beginning{Time: rec.time, Restored: rec.shutdown}
 		}
 	})

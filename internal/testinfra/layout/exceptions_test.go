@@ -31,7 +31,6 @@ func knownLongConditions() map[string]int {
 		"internal/testinfra/gaussdbsim/server": 8,
 		"internal/testinfra/gaussdbsim/sql":    8,
 		"internal/testinfra/gaussdbsim/tools":  1,
-		"internal/format/walfile":              1,
 		"plan":                                 2,
 		"replconn":                             3,
 		"respool":                              5,

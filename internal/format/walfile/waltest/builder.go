@@ -45,12 +45,23 @@ func (b *Builder) CommitAt(t time.Time) wal.LSN { return b.add(1, 0x00, timestam
 
 // CommitPreparedAt appends the record of a COMMIT PREPARED that has a replication origin, and returns its
 // end position.
-func (b *Builder) CommitPreparedAt(t time.Time) wal.LSN {
+func (b *Builder) CommitPreparedAt(t time.Time) wal.LSN { return b.endPrepared(0x30, t) }
+
+// RollbackPreparedAt is like CommitPreparedAt for a ROLLBACK PREPARED.
+func (b *Builder) RollbackPreparedAt(t time.Time) wal.LSN { return b.endPrepared(0x40, t) }
+
+// RollbackAt is like CommitAt for a rollback.
+func (b *Builder) RollbackAt(t time.Time) wal.LSN { return b.add(1, 0x20, timestamp(t)) }
+
+// Last returns the start of the last record.
+func (b *Builder) Last() wal.LSN { return wal.LSN(b.last) }
+
+func (b *Builder) endPrepared(info byte, t time.Time) wal.LSN {
 	headers := []byte{253, 1, 0, 255, 8}
 	if b.format == walfile.OpenGauss { // a longer origin, and a transaction ID before the time
 		headers = binary.NativeEndian.AppendUint64([]byte{253, 1, 0, 0, 0, 255, 16}, 7412)
 	}
-	return b.add(1, 0x30, append(headers, timestamp(t)[2:]...))
+	return b.add(1, info, append(headers, timestamp(t)[2:]...))
 }
 
 // Promote appends the record with which a promoted standby begins its timeline.
