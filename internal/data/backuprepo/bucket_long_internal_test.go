@@ -131,6 +131,7 @@ func TestBucketOfOpenGauss(t *testing.T) {
 	s3 := s3test.Start(t, filepath.Join(t.TempDir(), "s3"), "127.0.0.1")
 	s3.Await(t)
 	t.Run("failures", func(t *testing.T) { bucketNamesItsFailures(t, s3) })
+	t.Run("checksums", func(t *testing.T) { bucketChecksEachUpload(t, s3) })
 	t.Run("terms", func(t *testing.T) { bucketKeepsTheLaterTerm(t, s3) })
 	t.Run("backups", func(t *testing.T) { bucketListsCompleteBackups(t, s3) })
 	t.Run("expiry", func(t *testing.T) { bucketExpiresOnlyForThePrimary(t, s3) })

@@ -26,12 +26,10 @@ last() { found=$(rclone lsf "$(versions "$1")") && printf '%s\n' "$found" | LC_A
 // bucketArchiveScript follows the rules of archiveScript. Not every S3 server can create an object only if it is
 // absent, so the script never replaces one. It adds a version with the next number. If two primaries choose the same
 // number at once, the term decides.
-//
-// The compressed segment is complete before the upload begins. Its file has no name, so a killed script leaves nothing.
 const bucketArchiveScript = findArchive + `permitted
 wal=$home/wal/$archive terms=$home/terms/$archive
 if ` + onPrimary + ` && [ "$(cat "$recorded" 2>/dev/null)" != "$terms/$term" ]; then
-	echo | rclone rcat "$terms/$term"
+	upload "$terms/$term" echo
 	printf '%s\n' "$terms/$term" >"$recorded"
 fi
 sum=$(sha256sum <"$1")
@@ -49,20 +47,11 @@ for other in $known; do
 	echo "a later primary (term $other) uses the archive, which has a different $2; if this member is the current primary, delete s3://${terms#:s3:}"
 	exit 1
 done
-part=$(mktemp "$recorded.XXXXXXXX")
-exec 3>"$part" 4<"$part"
-rm "$part"
-gzip -1n <"$1" >&3
-rclone rcat "$file" <&4
+upload "$file" gzip -1n <"$1"
 `
 
 // recordedTermFile returns the path of the file that spares the script the record of its term for each segment.
 func (g gaussBucket) recordedTermFile() string { return filepath.Join(g.RunDir, "archive-term") }
-
-// rcloneFunction returns the script's function "rclone".
-func (g gaussBucket) rcloneFunction(options string) string {
-	return "rclone() { LD_LIBRARY_PATH= " + quote.Shell(g.Rclone) + ` "$@" ` + options + "; }\n"
-}
 
 func (g gaussBucket) Script() string {
 	text := g.scriptHead()
@@ -70,7 +59,7 @@ func (g gaussBucket) Script() string {
 		text += "export " + quote.Shell(variable) + "\n"
 	}
 	text += "home=" + quote.Shell(g.objects().object()) + " recorded=" + quote.Shell(g.recordedTermFile()) + "\n"
-	return text + g.rcloneFunction(briefRequests) + versionFunctions + "run() {\n" + g.termScript() + bucketArchiveScript + "}\n" + g.scriptTail()
+	return text + g.uploadFunctions() + versionFunctions + "run() {\n" + g.termScript() + bucketArchiveScript + "}\n" + g.scriptTail()
 }
 
 // fetchScript copies the segment $1 to the file $2. It exits with 1 only if the archive lacks the segment.

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
@@ -34,7 +35,7 @@ func (r rclone) variables() (env []string) {
 		// The server checks each upload against its Content-MD5. The ETag of an encrypted object need not be that sum.
 		"S3_NO_HEAD": "true", "IGNORE_CHECKSUM": "true", "SIZE_ONLY": "true",
 		// An interrupted upload in several parts would leave them in the bucket, where no listing shows them.
-		"S3_UPLOAD_CUTOFF": "4G", "MULTI_THREAD_STREAMS": "0", "STREAMING_UPLOAD_CUTOFF": "17M",
+		"S3_UPLOAD_CUTOFF": "4G", "MULTI_THREAD_STREAMS": "0",
 	}
 	for name, value := range map[string]string{"TRANSFERS": "8", "CONTIMEOUT": "10s", "TIMEOUT": "1m", "LOW_LEVEL_RETRIES": "4"} {
 		if !slices.ContainsFunc(r.Env, func(v string) bool { return strings.HasPrefix(v, "RCLONE_"+name+"=") }) {
@@ -68,9 +69,37 @@ func (r rclone) brief(args ...string) command.Cmd {
 	return r.command(append(args, strings.Fields(briefRequests)...)...)
 }
 
+// uploadFunction defines the shell function "upload OBJECT COMMAND...", which stores the output of a command. It needs the
+// function "rclone", and a writable directory in $spool. The output is complete before the upload begins, in a file without
+// a name, so a killed script leaves nothing.
+//
+// rclone's rcat cannot replace it. From 1.67 on, that sends no Content-MD5 with IGNORE_CHECKSUM. Without that variable, 1.60
+// deletes an object whose ETag is not its sum.
+const uploadFunction = `upload() {
+	part=$(mktemp "$spool/upload.XXXXXXXX")
+	exec 3>"$part" 4<"$part"
+	rm "$part"
+	object=$1
+	shift
+	"$@" >&3
+	rclone copyto --copy-links --no-check-dest /dev/fd/4 "$object"
+}
+`
+
+// rcloneFunction returns the shell function "rclone".
+func (s Setup) rcloneFunction(options string) string {
+	return "rclone() { LD_LIBRARY_PATH= " + quote.Shell(s.Rclone) + ` "$@" ` + options + "; }\n"
+}
+
+// uploadFunctions returns uploadFunction with what it needs.
+func (s Setup) uploadFunctions() string {
+	return "spool=" + quote.Shell(s.RunDir) + "\n" + s.rcloneFunction(briefRequests) + uploadFunction
+}
+
 // put stores a small object.
 func (r rclone) put(ctx context.Context, name, text string) error {
-	cmd := r.brief("rcat", r.object(name))
+	cmd := r.command("-ec", r.uploadFunctions()+`upload "$1" cat`, "sh", r.object(name))
+	cmd.Path = "/bin/sh"
 	cmd.Stdin = []byte(text)
 	_, err := r.run(ctx, shortTimeout, cmd)
 	return err
