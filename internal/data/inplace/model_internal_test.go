@@ -29,7 +29,10 @@ const (
 	historyLength = atOnce + 5
 )
 
-var errCrash = errors.New("the manager has crashed")
+var (
+	errCrash      = errors.New("the manager has crashed")
+	errServerRuns = errors.New("a server is running")
+)
 
 // model runs real agents one step at a time, with a model of their files and nodes. A database is a text.
 type model struct {
@@ -50,6 +53,8 @@ type host struct {
 	agent   *Agent
 	crashed bool
 	off     bool
+	// serverRuns is true if the server outlives its node.
+	serverRuns bool
 
 	journal  Journal
 	data     string
@@ -137,7 +142,13 @@ func (h *host) SaveJournal(j Journal) error {
 	})
 }
 
-func (h *host) CheckStopped() error       { return nil }
+func (h *host) CheckStopped() error {
+	if h.serverRuns {
+		return errServerRuns
+	}
+	return nil
+}
+
 func (h *host) IsFinished(id string) bool { return h.finished[id] }
 
 func (h *host) Discard(id string) error {
@@ -148,8 +159,8 @@ func (h *host) Discard(id string) error {
 }
 
 func (h *host) Move(_ context.Context, undo string, begin func(string) error) error {
-	if h.agent.me.nodeRuns {
-		h.m.Fatalf("%s moves its files while its node runs", h.name)
+	if h.agent.me.nodeRuns || h.serverRuns {
+		h.m.Fatalf("%s moves its files while its node or its server runs", h.name)
 	}
 	plan := h.moving
 	if plan == nil && h.data+undo == "" {
@@ -245,7 +256,7 @@ func (h *host) tick() {
 	switch me := &h.agent.me; {
 	case h.crashed:
 		h.boot()
-	case err != nil && done != stepLost:
+	case err != nil && done != stepLost && !errors.Is(err, errServerRuns):
 		h.m.Fatalf("step %d of %s failed: %v", done, h.name, err)
 	case done == stepLeave:
 		h.endNode()

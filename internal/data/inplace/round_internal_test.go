@@ -280,3 +280,23 @@ func TestStopOfARoundAdvisesNoStart(t *testing.T) {
 		}
 	}
 }
+
+func TestNoFileMovesWhileOneServerRuns(t *testing.T) {
+	m := newModel(t)
+	stuck := m.hosts[2]
+	stuck.serverRuns = true
+	m.run(restoreTo(10))
+	s := m.load()
+	if got := s.member(stuck.name); s.Phase != Holding || got.Held || got.Problem != errServerRuns.Error() {
+		t.Errorf("the restore has the phase %s and the member %+v, want it to wait for that server and to say so", s.Phase, got)
+	}
+	for _, h := range m.hosts {
+		if h.data != original || h.journal.Held == h.serverRuns {
+			t.Errorf("%s has the database %q and the journal %+v, want the original, and a hold only without a server", h.name, h.data, h.journal)
+		}
+	}
+	stuck.serverRuns = false
+	m.ticks(8 * len(m.hosts))
+	m.settle()
+	m.wantServing(restored(10))
+}
