@@ -64,6 +64,9 @@ func (p *program) backupListText(list member.BackupList) string {
 		for _, period := range a.Periods {
 			fmt.Fprintf(&w, "restorable from %s to %s\n", format(period.From), format(period.To))
 		}
+		for _, period := range a.Overlaps {
+			fmt.Fprintf(&w, "needs --archive from %s to %s, when the cluster may have had another database\n", format(period.From), format(period.To))
+		}
 		t := table{head: []string{"BACKUP", "FINISHED", "DATABASE", "TYPE"}}
 		for _, b := range a.Backups {
 			kind := "incremental"
@@ -86,5 +89,6 @@ func (p *program) backupListText(list member.BackupList) string {
 		}
 		t.write(p, &w)
 	}
-	return w.String() + "\nA restore to a time needs a later commit in the same period. To restore everything, set setup.restore.cluster instead.\n"
+	return w.String() + "\nA restore to a time needs a later commit in the same period. " +
+		"To restore everything, use --to latest,\nor set setup.restore.cluster for a new cluster.\n"
 }

@@ -295,16 +295,17 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 		k.traceAt = earliest
 	}
 	k.late = cue.late
-	traces := time.Now().After(k.traceAt)
+	// While the newest backup is unusable, an older one may be the last good one.
+	expires := time.Now().After(k.expireAt) && needs.Unusable.IsZero() && !last.Damaged && k.clock().MayExpire()
+	traces := expires || time.Now().After(k.traceAt) // the expiry must know which backups are usable
 	if traces {
 		if err := a.setup.Tool().ReadWAL(ctx, &a.Archive); err != nil {
 			return false, inRepository(a.setup, err)
 		}
 	}
-	// Expiry comes first, so that a shorter retention makes room in a full repository. While the newest backup
-	// is unusable, an older one may be the last good one.
+	// Expiry comes first, so that a shorter retention makes room in a full repository.
 	var expiry error
-	if time.Now().After(k.expireAt) && needs.Unusable.IsZero() && !last.Damaged && k.clock().MayExpire() {
+	if expires {
 		if expiry = k.expire(ctx, a, cue.results.Verified); expiry == nil {
 			k.expireAt = time.Now().Add(upkeepInterval)
 		}
@@ -363,18 +364,34 @@ func (k *repositoryKeeper) expire(ctx context.Context, a *openArchive, verified 
 		formers, err = tool.Remnants(ctx, a.catalog)
 		formers = append(formers, slices.DeleteFunc(slices.Clone(a.catalog), func(former backuprepo.Archive) bool { return len(former.Backups) == 0 })...)
 	}
-	for _, former := range formers {
-		outlived := func() bool { return err == nil && former.Outlived(a.Archive, a.setup.Days, now) }
-		if outlived() && len(former.Backups) > 0 {
-			err = tool.ReadWAL(ctx, &former)
-		}
-		if outlived() {
-			k.log.Info("deleting the expired archive of a former database", zap.String("archive", former.Name))
-			err = tool.Delete(ctx, former.Name)
-		}
+	if err == nil {
+		err = k.deleteFormers(ctx, a, formers, now)
 	}
 	if err != nil {
 		return inRepository(a.setup, fmt.Errorf("cannot delete expired backups: %w", err))
+	}
+	return nil
+}
+
+// deleteFormers deletes those archives of former databases that are no longer needed.
+func (k *repositoryKeeper) deleteFormers(ctx context.Context, a *openArchive, formers backuprepo.Catalog, now time.Time) error {
+	if !slices.ContainsFunc(formers, func(former backuprepo.Archive) bool { return former.Outlived(a.Archive, a.setup.Days, now) }) {
+		return nil
+	}
+	tool := a.setup.Tool()
+	for i, former := range formers {
+		if former.Name == a.Name || len(former.Backups) == 0 {
+			continue
+		}
+		if err := tool.ReadWAL(ctx, &formers[i]); err != nil {
+			return err
+		}
+	}
+	for _, name := range formers.Expendable(a.Archive, a.setup.Days, now) {
+		k.log.Info("deleting the expired archive of a former database", zap.String("archive", name))
+		if err := tool.Delete(ctx, name); err != nil {
+			return err
+		}
 	}
 	return nil
 }

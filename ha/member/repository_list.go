@@ -22,6 +22,9 @@ type BackupArchive struct {
 	Current bool            `json:"current"` // it belongs to this member's database
 	Periods []RestorePeriod `json:"periods"` // more than one if the WAL has gaps
 	Backups []StoredBackup  `json:"backups"` // oldest first
+	// Overlaps are the parts of the periods in which the cluster may have had another database, as before the undo of a
+	// restore. A restore to such a time must name its archive.
+	Overlaps []RestorePeriod `json:"overlaps,omitempty"`
 	// Problem says why the archive cannot be read. Its periods and backups are then unknown.
 	Problem string `json:"problem,omitempty"`
 }
@@ -84,6 +87,9 @@ func (r repositoryAccess) list(ctx context.Context, own string) (BackupList, err
 		}
 		for _, p := range a.Periods() {
 			out.Periods = append(out.Periods, RestorePeriod{p.From.UTC(), p.To.UTC()})
+		}
+		for _, p := range all.Overlaps(a, own) {
+			out.Overlaps = append(out.Overlaps, RestorePeriod{p.From.UTC(), p.To.UTC()})
 		}
 		for _, b := range a.Backups {
 			out.Backups = append(out.Backups, StoredBackup{b.Label, b.Full, b.End.UTC(), b.Size, b.Abandoned, b.Damaged, b.Omitted, b.Incomplete})

@@ -151,16 +151,10 @@ func (k restoreCheck) judgeEnd(ctx context.Context, q inplace.Question) (risk st
 	return "no primary could confirm that the archive has a commit after the target; without one, the restore fails and can be undone", nil
 }
 
-// chooseInPlace returns the backup for a target. It prefers the archive of the present database, whose name is own.
+// chooseInPlace returns the backup for a target, with the command's options in its errors. own is the archive of the present database.
 func chooseInPlace(all backuprepo.Catalog, own string, q inplace.Target) (archive string, b backuprepo.Backup, err error) {
-	t := backuprepo.Target{Time: q.Time, Archive: q.Archive, Backup: q.Backup}
-	if _, known := all.Find(own); known && t.Archive+t.Backup == "" {
-		archive, b, err = all.Choose(backuprepo.Target{Time: t.Time, Archive: own})
-	}
-	if archive == "" && (err == nil || !t.Time.IsZero()) {
-		archive, b, err = all.Choose(t)
-	}
-	if err != nil {
+	t := backuprepo.Target{Time: q.Time, Archive: q.Archive, Backup: q.Backup, Present: own}
+	if archive, b, err = all.Choose(t); err != nil {
 		return "", b, errors.New(strings.NewReplacer(
 			"remove setup.restore.time and set setup.restore.cluster", "use --to latest", "setup.restore.", "--").Replace(err.Error()))
 	}

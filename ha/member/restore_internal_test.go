@@ -25,7 +25,8 @@ func TestChooseInPlace(t *testing.T) {
 		want   string
 	}{
 		{inplace.Target{}, "2F"},
-		{inplace.Target{Time: at(25)}, "2F"},
+		{inplace.Target{Time: at(25)}, "choose one with --archive"},
+		{inplace.Target{Time: at(25), Archive: "2"}, "2F"},
 		{inplace.Target{Time: at(25), Archive: "3"}, "3F"},
 		{inplace.Target{Time: at(5)}, "1F"},
 		{inplace.Target{Time: at(0)}, "no backup reaches the target"},

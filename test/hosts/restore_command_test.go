@@ -89,11 +89,12 @@ func TestRestoreCommand(t *testing.T) {
 
 func (n *newcomer) restoreByCommand() {
 	n.Tables.Exhaustive = true
-	n.startWithRepository(withoutVerification)
+	n.startWithRepository(withoutVerification + fixture.ForEngine(n.Engine, "server: {parameters: {max_prepared_transactions: 5}}", ""))
 	restored := n.ChangeTables()
 	n.query("INSERT INTO steps VALUES (2)")
+	n.query("BEGIN; INSERT INTO steps VALUES (3); PREPARE TRANSACTION 'third'")
 	target := n.query("SELECT now()")
-	n.query("INSERT INTO steps VALUES (3)")
+	n.query("COMMIT PREPARED 'third'")
 	former := n.ChangeTables()
 	primary := n.awaitFullRedundancy()
 	standby, third := n.Others(primary)[0], n.Others(primary)[1]
@@ -122,11 +123,13 @@ func (n *newcomer) restoreByCommand() {
 	if out := n.fromManual(third, "--to", "2026-12-31 14:10:37+00", target); !strings.Contains(out, "Continuing") || !strings.Contains(out, "restored up to") {
 		n.Fatal("the repeated command has not followed the first to its end")
 	}
+	n.query("ROLLBACK PREPARED 'third'") // it fails if the commit was replayed
 	n.hasSteps("1 2")
 	n.ExpectTables(restored)
 	n.sees(standby, "gausskit show-config", "77")
+	undone := n.awaitEndOfBackups(1).Name
+	meanwhile := n.query("SELECT now()")
 	n.query("INSERT INTO steps VALUES (4)")
-	n.awaitBackups(1)
 	n.healthy(n.Hosts...)
 
 	n.fromManual(standby, "--undo")
@@ -137,6 +140,9 @@ func (n *newcomer) restoreByCommand() {
 	}
 	n.query("INSERT INTO steps VALUES (5)")
 	n.healthy(n.Hosts...)
+	n.Expect(standby, 3, "choose one with --archive", "restore", "--yes", "--to", meanwhile)
+	n.Expect(standby, 0, "of archive "+undone, "restore", "--dry-run", "--to", meanwhile, "--archive", undone)
+	n.sees(standby, "gausskit backup list", "needs --archive from")
 	if !n.IsOpenGauss() { // it is fast enough for another restore
 		n.restoreWithout(primary)
 	}

@@ -6,6 +6,7 @@ package backuprepo
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,8 +31,9 @@ type Archive struct {
 	// Owners has the addresses of the members that may change the archive. It is empty until a primary has recorded them.
 	Owners []string
 
-	walID       string // pgBackRest's directory for the WAL of the database
-	lastSegment string // set by [Tool.ReadWAL]
+	walID       string      // pgBackRest's directory for the WAL of the database
+	lastSegment string      // set by [Tool.ReadWAL]
+	arrivals    []time.Time // when each file of the WAL was archived; set by [Tool.ReadWAL]
 }
 
 // Backup is a backup that its tool has finished.
@@ -58,6 +60,7 @@ type Backup struct {
 	Gap        bool      // the archive has later segments, after a missing one
 	Abandoned  bool      // a failover has discarded WAL that the backup needs
 	Incomplete bool      // the repository lacks a file of the backup, or of one on which it depends
+	archived   time.Time // when the segment with its end was archived; zero if that is missing
 }
 
 // Note is what gausskit stores with a backup in the tool's catalog.
@@ -187,7 +190,7 @@ func (a *Archive) trace(files map[string]time.Time, history []pgformat.Branch) {
 			tails[piece], a.Written = later(tails[piece], at), later(a.Written, at)
 		}
 	}
-	a.lastSegment = newest
+	a.lastSegment, a.arrivals = newest, slices.SortedFunc(maps.Values(files), time.Time.Compare)
 	var end ha.LSN // the first missing segment after the previous backup
 	var until time.Time
 	for i := range a.Backups {
@@ -196,6 +199,7 @@ func (a *Archive) trace(files map[string]time.Time, history []pgformat.Branch) {
 		if b.Abandoned {
 			continue
 		}
+		b.archived = files[w.nameAt(b.EndLSN-1)]
 		if from := (b.EndLSN - 1) / size * size; from >= end {
 			for end, until = from, (time.Time{}); !files[w.nameAt(end)].IsZero(); end += size {
 				until = files[w.nameAt(end)]

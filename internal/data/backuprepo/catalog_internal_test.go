@@ -223,6 +223,10 @@ func TestExpiryKeepsTheRetentionPeriod(t *testing.T) {
 	if got := current.NeededFulls(7, onDay(30), time.Time{}); got != 2 {
 		t.Errorf("NeededFulls() = %d, want 2", got)
 	}
+	unread := Archive{Backups: []Backup{backupOn(11, 1, segment), backupOn(18, 1, segment), backupOn(25, 1, segment)}}
+	if got := unread.NeededFulls(7, onDay(30), time.Time{}); got != 3 {
+		t.Errorf("without the WAL, NeededFulls() = %d, want all 3", got)
+	}
 }
 
 func TestExplain(t *testing.T) {

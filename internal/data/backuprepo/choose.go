@@ -16,6 +16,8 @@ type Target struct {
 	Time            time.Time
 	Archive, Backup string
 	Timeline        uint32
+	// Present is the archive of the database that a restore in place replaces. It is preferred if it reaches the target.
+	Present string
 }
 
 // startsFrom accepts an incomplete backup only by its label. The tool then reports what is missing.
@@ -38,6 +40,27 @@ func (t Target) reachedFrom(b Backup) bool {
 // Choose returns the backup from which a target is restored. It needs [Tool.ReadWAL] for every archive. It does
 // not guess between a database and its restored copy, unless a time decides and the copy has replaced the original.
 func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
+	if t.Archive+t.Backup != "" {
+		return c.choose(t)
+	}
+	_, hasPresent := c.Find(t.Present)
+	if hasPresent {
+		archive, b, err = c.choose(Target{Time: t.Time, Archive: t.Present, Timeline: t.Timeline})
+	}
+	if !hasPresent || (err != nil && !t.Time.IsZero()) {
+		archive, b, err = c.choose(t)
+	}
+	if err != nil || t.Time.IsZero() {
+		return archive, b, err
+	}
+	chosen, _ := c.Find(archive)
+	if err := c.checkUninterrupted(chosen, t.Time); err != nil {
+		return "", Backup{}, err
+	}
+	return archive, b, nil
+}
+
+func (c Catalog) choose(t Target) (archive string, b Backup, err error) {
 	if err := c.checkReadable(t); err != nil {
 		return "", b, err
 	}
@@ -117,7 +140,7 @@ func (c Catalog) incompleteFor(t Target) Backup {
 
 func (a Archive) precedesUpgrade(to Archive) bool {
 	version := a.Latest().Note.Version
-	return version != 0 && version < to.Backups[0].Note.Version
+	return version != 0 && len(to.Backups) > 0 && version < to.Backups[0].Note.Version
 }
 
 func (c Catalog) describe() string {

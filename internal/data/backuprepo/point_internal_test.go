@@ -151,8 +151,10 @@ func TestExpiryDistrustsDates(t *testing.T) {
 		"the oldest is ahead":        {[]int{90, 8, 15, 29}, time.Time{}, 3},
 	} {
 		var a Archive
-		for _, n := range c.days {
-			a.Backups = append(a.Backups, backupOn(n, 1, segment))
+		for i, n := range c.days {
+			b := backupOn(n, 1, segment)
+			b.EndLSN, b.Until = ha.LSN(i+1)*segment, b.End
+			a.Backups = append(a.Backups, b)
 		}
 		if got := a.NeededFulls(7, onDay(30), c.verified); got != c.want {
 			t.Errorf("%s: NeededFulls() = %d, want %d", name, got, c.want)

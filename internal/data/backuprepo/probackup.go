@@ -125,12 +125,19 @@ const listAttempts = 3
 func parseCatalog(text string) Catalog {
 	all := parseControls(text)
 	for _, a := range all {
-		// The positions come second, because those of a replaced primary can be ahead of its successor's.
-		if len(a.Future(time.Now())) > 0 {
-			slices.SortFunc(a.Backups, byPosition)
-		}
+		a.sortForProbackup(time.Now())
 	}
 	return all
+}
+
+// sortForProbackup orders the backups by date, unless one is in the future. The positions come second, because those of
+// a replaced primary can be ahead of its successor's.
+func (a Archive) sortForProbackup(now time.Time) {
+	order := byDate
+	if len(a.Future(now)) > 0 {
+		order = byPosition
+	}
+	slices.SortFunc(a.Backups, order)
 }
 
 // parseControls reads the lines of a catalog's control files, each as ./INSTANCE/BACKUP/FILE:KEY = VALUE.

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
@@ -30,8 +31,10 @@ func (a Archive) Future(now time.Time) []Backup {
 
 // NeededFulls returns how many full backups the expiry must keep. They cover the retention period, the newest intact backup, and the
 // backup that was verified last. That one is given by [ha.VerifiedBackup].Taken, which is zero if there is none.
+// Without [Tool.ReadWAL], no backup is known to be usable, and all are kept.
 func (a Archive) NeededFulls(days int, now, verified time.Time) (count int) {
 	var beforePeriod, intact, full int // indexes of full backups
+	var reached ha.LSN                 // the end of the backup beforePeriod
 	good := len(a.Backups)
 	var date time.Time // a backup is no older than its predecessors, whatever the clock said
 	for i, b := range a.Backups {
@@ -41,8 +44,13 @@ func (a Archive) NeededFulls(days int, now, verified time.Time) (count int) {
 		if !b.isFuture(now) {
 			date = later(date, b.End)
 		}
-		if b.Full && b.usable() && later(date, b.End).Before(now.AddDate(0, 0, -days)) {
-			beforePeriod = i
+		if !b.archived.After(now.Add(ClockTolerance)) { // the repository's time exposes a clock that was behind
+			date = later(date, b.archived)
+		}
+		isOld := later(date, b.End).Before(now.AddDate(0, 0, -days))
+		isBase := b.Full && b.usable() && !b.Until.IsZero()
+		if isOld && isBase && b.EndLSN >= reached { // gs_probackup's backups are in the order of their dates
+			beforePeriod, reached = i, b.EndLSN
 		}
 		if b.usable() && !b.Damaged {
 			intact = full
