@@ -6,6 +6,7 @@
 package hosts
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -78,8 +79,19 @@ func (n *newcomer) fromManual(h *host, with string, oldNew ...string) string {
 
 func (n *newcomer) setAside() []string {
 	found, err := filepath.Glob(n.Dir + "/m?/*/*.before-*")
-	n.Must(err)
-	return found
+	inside, ierr := filepath.Glob(n.Dir + "/m?/*/*/replaced-before-*")
+	n.Must(errors.Join(err, ierr))
+	return append(found, inside...)
+}
+
+// giveParentsToRoot keeps the managers from creating a directory beside a tablespace.
+func (n *newcomer) giveParentsToRoot() {
+	if !n.IsOpenGauss() {
+		n.WriteFile(n.Program, n.Replace(n.ReadFile(n.Program), "install -d -o postgres $own ", "install -d -o postgres "), 0o755)
+	}
+	for _, h := range n.Hosts {
+		n.Must(os.Chown(h.Dir+fixture.ForEngine(n.Engine, "/space", "/volume"), 0, 0))
+	}
 }
 
 // TestRestoreCommand follows the manual, and kills the command and the managers on the way.
@@ -90,6 +102,7 @@ func TestRestoreCommand(t *testing.T) {
 func (n *newcomer) restoreByCommand() {
 	n.Tables.Exhaustive = true
 	n.startWithRepository(withoutVerification + fixture.ForEngine(n.Engine, "server: {parameters: {max_prepared_transactions: 5}}", ""))
+	n.giveParentsToRoot()
 	restored := n.ChangeTables()
 	n.query("INSERT INTO steps VALUES (2)")
 	n.query("BEGIN; INSERT INTO steps VALUES (3); PREPARE TRANSACTION 'third'")

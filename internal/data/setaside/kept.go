@@ -32,19 +32,27 @@ func (h Host) CheckMovable() error {
 		return err
 	}
 	for _, m := range p.Moves {
-		parent := filepath.Dir(m.To)
-		from, ferr := os.Stat(m.From)
-		to, terr := os.Stat(parent)
-		if err := errors.Join(ferr, terr); err != nil {
+		if err := m.checkPossible(); err != nil {
 			return err
 		}
-		if device(from) != device(to) {
-			return fmt.Errorf("cannot move %s aside, because %s is a mount point", m.What, m.From)
-		}
-		const writeAndSearch = 0o3
-		if err := posix.Access(parent, writeAndSearch); err != nil {
-			return fmt.Errorf("cannot move %s aside, because the manager cannot create a directory in %s: %w", m.What, parent, err)
-		}
+	}
+	return nil
+}
+
+// checkPossible returns an error if the manager cannot create the target directory, or cannot rename files into it.
+func (m Move) checkPossible() error {
+	parent := filepath.Dir(m.To)
+	from, ferr := os.Stat(m.From)
+	to, terr := os.Stat(parent)
+	if err := errors.Join(ferr, terr); err != nil {
+		return err
+	}
+	if device(from) != device(to) {
+		return fmt.Errorf("cannot move %s aside, because %s is a mount point", m.What, m.From)
+	}
+	const writeAndSearch = 0o3
+	if err := posix.Access(parent, writeAndSearch); err != nil {
+		return fmt.Errorf("cannot move %s aside, because the manager cannot create a directory in %s: %w", m.What, parent, err)
 	}
 	return nil
 }
@@ -83,7 +91,8 @@ func (h Host) keptMoves(id string) ([]Move, error) {
 		return nil, err
 	}
 	isOwn := func(m Move) bool {
-		return m.To == filepath.Join(h.RunDir, asidePrefix+id) || (isBeside(m.From, m.To) && strings.HasSuffix(m.To, id))
+		isNeighbor := isBeside(m.From, m.To) && strings.HasSuffix(m.To, id)
+		return isNeighbor || m.To == filepath.Join(h.RunDir, asidePrefix+id) || m.To == subdirectory(m.From, id)
 	}
 	if moves := p.Moves[:p.Own]; !slices.ContainsFunc(moves, func(m Move) bool { return !isOwn(m) }) {
 		return moves, nil

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
@@ -102,6 +103,21 @@ func (p *Plan) addBeside(what, dir string, selects func(fs.DirEntry) bool) error
 	return p.add(what, resolve(dir), p.beside(dir), selects)
 }
 
+// subdirectory returns the directory in a tablespace that receives its files. Copies and restores ignore such a name.
+func subdirectory(dir, id string) string {
+	return filepath.Join(dir, tablespace.AsidePrefix+asidePrefix+id)
+}
+
+// placeOfTablespace returns the directory to which the files of a tablespace move. Its parent usually belongs to root,
+// or is on another volume.
+func (p *Plan) placeOfTablespace(dir string) string {
+	beside := Move{From: resolve(dir), To: p.beside(dir)}
+	if isThere(beside.From) && beside.checkPossible() != nil {
+		return subdirectory(beside.From, p.ID)
+	}
+	return beside.To
+}
+
 func everything(fs.DirEntry) bool { return true }
 
 func startsWith(prefix string) func(fs.DirEntry) bool {
@@ -160,11 +176,13 @@ func (h Host) addDatabase(p *Plan) error {
 			links = append(links, link{Name: name, Old: old, New: filepath.Join(p.beside(h.DataDir), inside)})
 			continue
 		}
+		to := p.beside(dir)
 		if filepath.Dir(name) == "pg_tblspc" {
 			p.Tablespaces = append(p.Tablespaces, filepath.Join(dir, prefix))
+			to = p.placeOfTablespace(dir)
 		}
-		links = append(links, link{Name: name, Old: old, New: p.beside(dir)})
-		if err := p.addBeside(what, dir, selects); err != nil {
+		links = append(links, link{Name: name, Old: old, New: to})
+		if err := p.add(what, resolve(dir), to, selects); err != nil {
 			return err
 		}
 	}
@@ -174,7 +192,8 @@ func (h Host) addDatabase(p *Plan) error {
 	}
 	p.Tablespaces = restore.KnownTablespaces(h.RunDir)
 	for _, known := range p.Tablespaces {
-		if err := p.addBeside("a tablespace of an earlier restore", filepath.Dir(known), startsWith(filepath.Base(known))); err != nil {
+		dir := filepath.Dir(known)
+		if err := p.add("a tablespace of an earlier restore", resolve(dir), p.placeOfTablespace(dir), startsWith(filepath.Base(known))); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/data/setaside"
@@ -83,5 +84,31 @@ func TestRootMovesNothingThatTheUserCannot(t *testing.T) {
 		if left, _ := os.ReadDir(root + "/private"); err == nil || len(left) != 1 || left[0].Name() != "PG_15_1" {
 			t.Errorf("%s: got the error %v and the entries %v, want an error and root's directory unchanged", name, err, left)
 		}
+	}
+}
+
+func TestTablespaceOnAVolumeOfItsOwnMovesInside(t *testing.T) {
+	root, h := newHost(t)
+	space := root + "/odd space"
+	if err := syscall.Mount("tmpfs", space, "tmpfs", 0, "size=1m"); err != nil {
+		t.Skipf("cannot mount a volume: %v", err)
+	}
+	t.Cleanup(func() { testkit.Must(t, syscall.Unmount(space, syscall.MNT_DETACH)) })
+	testkit.Must(t, os.Mkdir(space+"/PG_15_1", 0o700), os.WriteFile(space+"/PG_15_1/table", []byte("cold rows"), 0o600))
+	before := contents(t, root)
+	testkit.Must(t, h.CheckMovable())
+	p, err := h.Run(t.Context(), "", accept)
+	testkit.Must(t, err)
+	if text, err := os.ReadFile(root + "/data.before-" + p.ID + "/pg_tblspc/16384/PG_15_1/table"); string(text) != "cold rows" {
+		t.Errorf("the former database has the table %q, %v, want its rows", text, err)
+	}
+
+	// A restore fails after it has filled the tablespace.
+	testkit.Must(t, os.Mkdir(space+"/PG_15_1", 0o700), os.WriteFile(space+"/PG_15_1/table", []byte("restored"), 0o600))
+	undo, err := h.Run(t.Context(), p.ID, accept)
+	testkit.Must(t, err)
+	testkit.Must(t, h.Discard(undo.ID))
+	if left, _ := os.ReadDir(space); len(left) != 1 || !maps.Equal(contents(t, root), before) {
+		t.Errorf("after the undo and the discard, the host has %v and the tablespace %v, want %v", contents(t, root), left, before)
 	}
 }
