@@ -97,13 +97,16 @@ func (p *Plan) planAvailability(c *Cluster, lead *Member) {
 	p.planStoreLoss(h)
 	p.planStandbyLoss(h)
 	p.refuseObstacles()
+	if p.Refused != "" {
+		p.Refused += ". To accept the risk, force the take-over (TakeOverSpec.Force)"
+	}
 }
 
 // lessAvailable adds a risk that needs the operator's consent.
 func (p *Plan) lessAvailable(consequence, advice string) {
 	p.risk("%s", consequence)
 	if !p.Order.Force {
-		p.block(ObstacleAvailability, "", "%s. To avoid that, %s. To accept it, force the take-over (TakeOverSpec.Force)", consequence, advice)
+		p.block(ObstacleAvailability, "", "%s. To avoid that, %s", consequence, advice)
 	}
 }
 

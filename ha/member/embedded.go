@@ -226,18 +226,15 @@ func isEmpty(dir string) bool {
 }
 
 // storeWatch tells the store node where the primary is, raises the store's problems as
-// an alarm, and reports its voters for the forecast and for a take-over.
+// an alarm, and reports its voters for the forecast.
 type storeWatch struct {
-	config    *Config
 	process   control.Process // nil with an external etcd
 	node      localNode
 	setVoters func(all, down []ha.MemberID)
-	setHosts  func(ha.StoreHosts)
 }
 
 func (w storeWatch) run(ctx context.Context) {
 	if w.process == nil {
-		w.setHosts(etcdHosts(w.config.Store.Endpoints, isOwnHost))
 		return
 	}
 	// A node that joins or restarts is unhealthy for a few seconds, which should not raise an alarm.
@@ -272,7 +269,6 @@ func (w storeWatch) run(ctx context.Context) {
 			cluster, _ = w.node.Cluster() // it is empty until the records have been read
 		}
 		w.setVoters(storeVoters(node, text != "", cluster.Members))
-		w.setHosts(w.config.embeddedHosts(node))
 	}
 }
 

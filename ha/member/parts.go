@@ -42,7 +42,8 @@ func (m *Member) startWorkers(cfg *Config, store *etcd.Store, hasData bool) {
 	m.partner = newSites(cfg, store)
 	m.startParts(
 		partFunc(m.syncParameters),
-		storeWatch{config: cfg, process: m.storeNode, node: m.node, setVoters: m.node.SetStoreVoters, setHosts: m.node.SetStoreHosts},
+		storeWatch{process: m.storeNode, node: m.node, setVoters: m.node.SetStoreVoters},
+		storeHostsWatch{config: cfg, process: m.storeNode, report: m.node.SetStoreHosts},
 		clockWatch{watch: m.clocks, source: cfg.clockSource, store: m.storeNode, node: m.node, log: m.log.Logger},
 		failSafeWatch{name: cfg.Name, asker: m.asker, node: m.node},
 		partFunc(func(ctx context.Context) { m.warnAboutSetup(ctx, hasData) }),

@@ -4,17 +4,43 @@
 package member
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // This file finds the hosts that the store cannot lose, for the plan of a take-over.
 
 const addWitnessPage = "docs/deploy/store.md#add-a-witness"
+
+// storeHostsWatch reports the hosts that the store needs.
+type storeHostsWatch struct {
+	config  *Config
+	process control.Process // nil with an external etcd
+	report  func(ha.StoreHosts)
+}
+
+func (w storeHostsWatch) run(ctx context.Context) {
+	if w.process == nil {
+		w.report(etcdHosts(w.config.Store.Endpoints, isOwnHost))
+		return
+	}
+	for ctx.Err() == nil {
+		node := w.process.Status()
+		w.report(w.config.embeddedHosts(node))
+		interval := 2 * time.Second
+		if !node.Healthy { // a take-over is refused until the next report
+			interval = 200 * time.Millisecond
+		}
+		wait.For(ctx, interval)
+	}
+}
 
 // neededHosts returns the hosts without which a store has no majority, separated by commas. The list has the host of each working voter.
 func neededHosts(working []string, voters int) string {
