@@ -38,7 +38,7 @@ func TestOnlyInstalledAgentsThatPowerOffAreAccepted(t *testing.T) {
 	refused := []string{
 		"fence_heuristics_ping", "fence_kdump", "fence_ovh", "fence_rcd_serial", // these have no action status
 		"fence_brocade", "fence_cisco_mds", "fence_compute", "fence_ifmib", "fence_mpath", "fence_sanbox2", "fence_scsi",
-		"fence_aws_vpc_net", "fence_crosslink", "fence_dummy", "fence_evacuate", "fence_sbd",
+		"fence_aws_vpc_net", "fence_crosslink", "fence_dummy", "fence_evacuate", "fence_sbd", "fence_skalar", "fence_zvmip",
 	}
 	installed(t, "fence_ipmilan", nil)
 	paths, err := filepath.Glob(fenceagent.Path("fence_*"))

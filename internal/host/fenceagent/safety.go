@@ -21,6 +21,8 @@ var unsafeAgents = map[string]string{ // read-only
 	"fence_dummy":       `only writes "off" to a file`,
 	"fence_evacuate":    `reports "off" for a host whose compute service is down`,
 	"fence_sbd":         `reports "off" when its message is on the disk, before the host has reacted`,
+	"fence_skalar":      `reports "off" for a machine whose hypervisor is unreachable`,
+	"fence_zvmip":       `reports "off" for a guest that it does not know, as after a relocation`,
 }
 
 // unsafeOptions lists the options that have the same effect.
