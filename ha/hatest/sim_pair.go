@@ -48,6 +48,7 @@ type pairHost struct {
 	forked    bool // it runs a store of its own, which is not simulated; see superseded
 
 	clocks       pair.Clocks
+	outlived     ha.Term // in which its primary was reported as off, and kept its memory
 	suspendedAt  int64
 	disconnected bool // by a device that only cuts the network
 
@@ -329,6 +330,7 @@ func (p *twoHosts) continueAlone(h *pairHost, seal pair.Seal, ended pair.Ended) 
 	}
 	h.m.tell("store node continues alone")
 	h.ended = &ended
+	h.other.noteOutlived()
 	h.other.votes = false
 	h.knows = 1
 	h.startNode(true)

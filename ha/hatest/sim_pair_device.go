@@ -160,6 +160,8 @@ func (p *twoHosts) call(h *pairHost, step pair.Step, done func(pair.Power)) {
 			if answers {
 				power = p.powerOf(target)
 			}
+			// The proof assumes that the survivor of a recovery is not suspended while the other host runs.
+			h.forked = h.forked || (answers && h.superseded() && target != h && target.suspended())
 		})
 	}
 	m.later(min(took, limit), func() { done(power) })
@@ -242,6 +244,7 @@ func (p *twoHosts) fence(m *member, a *ha.Action) error {
 	if h.device > deviceSlow {
 		return errors.New("the device does not confirm the power-off")
 	}
+	h.other.noteOutlived()
 	return nil
 }
 

@@ -80,6 +80,16 @@ func (p *twoHosts) checkStores() {
 	}
 }
 
+// noteOutlived is called when a host's "off" has been relied on.
+func (h *pairHost) noteOutlived() {
+	if db := h.m.db; db.running && db.role == ha.RolePrimary {
+		h.outlived = db.term
+	}
+}
+
+// hasOutlived reports whether a server is still the primary that was only suspended or cut off. Rule T4 applies to it instead of L1.
+func (p *twoHosts) hasOutlived(m *member) bool { return p != nil && p.hosts[m.i].outlived == m.db.term }
+
 // acknowledges checks rule T4.
 func (p *twoHosts) acknowledges(m *member, row int32) {
 	if p == nil {

@@ -146,7 +146,8 @@ func (j *judge) fenced(m *member, term ha.Term) {
 		return
 	}
 	for _, x := range j.c.members {
-		if x != m && x.writable() && j.c.now >= j.excused[x.i].until {
+		excused := j.c.now < j.excused[x.i].until || j.c.pair.hasOutlived(x)
+		if x != m && x.writable() && !excused {
 			j.fail("L1: %s becomes writable in term %d while %s is still writable", m.name, term, x.name)
 		}
 	}
