@@ -162,14 +162,14 @@ func TestASlowDeviceFailsTheCheck(t *testing.T) {
 func TestFenceWarnings(t *testing.T) {
 	c := &Config{Name: "m1", Fence: plugFence(t)}
 	c.Fence.Options = map[string]string{"community": "hidden", "power_timeout": "60"}
-	got := fmt.Sprint(c.Warnings(), c.powerTimeoutWarnings(t.Context()))
+	got := fmt.Sprint(c.Warnings(), powerTimeoutWarnings(t.Context(), c))
 	for _, want := range []string{"fence.options.community: is a secret", "fence.timeout: 15s is less than the 1m0s"} {
 		if !strings.Contains(got, want) || strings.Contains(got, "hidden") {
 			t.Errorf("the warnings are %s, want %q and no secret", got, want)
 		}
 	}
 	c.Fence.Timeout = ha.Duration(time.Minute)
-	if got := c.powerTimeoutWarnings(t.Context()); len(got) > 0 {
+	if got := powerTimeoutWarnings(t.Context(), c); len(got) > 0 {
 		t.Errorf("the warnings for a sufficient timeout are %v, want none", got)
 	}
 	h, _ := c.Fence.host("m2")

@@ -57,7 +57,7 @@ func cipherAdvice(d fenceagent.Device, metadata fenceagent.Metadata) string {
 }
 
 // powerTimeoutWarnings reports an agent that allows its device more time than the manager does. It contacts no device.
-func (c *Config) powerTimeoutWarnings(ctx context.Context) []*Problem {
+func powerTimeoutWarnings(ctx context.Context, c *Config) []*Problem {
 	var agents fenceagent.Cache
 	var longest time.Duration
 	agent := ""

@@ -52,7 +52,7 @@ func (c *Config) SystemWarnings(ctx context.Context) (list []*Problem) {
 	if h.gauss {
 		add("server", hostcheck.GaussProcessor(root))
 	}
-	list = append(list, c.powerTimeoutWarnings(ctx)...)
+	list = append(list, powerTimeoutWarnings(ctx, c)...)
 	if accountErr != nil {
 		return list
 	}
