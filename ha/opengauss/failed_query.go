@@ -39,6 +39,9 @@ func (mo *monitor) observeDespite(ctx context.Context, err error, pid int, part 
 		return o, false
 	}
 	if !mo.seen.recall(pid, &o) || (part.Answers && part.Writable != o.Writable) {
+		if !isStatementError(err) && !lacksMemory(err) {
+			return o, false // a login that has never worked may use the wrong port; see loginProblem
+		}
 		if o, ok = mo.primaryFromFiles(ctx, part); !ok {
 			return o, false
 		}
