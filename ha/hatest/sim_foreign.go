@@ -231,7 +231,7 @@ func doTakeOver(c *Cluster, args []string) error {
 	}
 	f.on = false
 	set := c.set
-	if c.Order(ha.Order{Kind: ha.OrderTakeOver, Manager: "the other manager", Without: without, Settings: &set}) != "" {
+	if c.Order(ha.Order{Kind: ha.OrderTakeOver, Manager: "the other manager", Without: without, Settings: &set, Force: true}) != "" {
 		f.on = true
 		return nil
 	}
