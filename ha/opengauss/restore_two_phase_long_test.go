@@ -54,6 +54,11 @@ func TestRealRestoreStopsBeforeTwoPhaseCommits(t *testing.T) {
 			restored, err := m.connect(ctx)
 			noError(t, err)
 			defer restored.Close(ctx)
+			var late int
+			noError(t, restored.QueryRow(ctx, "SELECT count(*) FROM pg_prepared_xacts WHERE gid = 'late'").Scan(&late))
+			if late != 0 {
+				t.Error("the restored database has a transaction that was prepared after the target")
+			}
 			if got := twophase.Restored(t, restored); got != moment.State {
 				t.Errorf("the restored database has %q, want %q", got, moment.State)
 			}

@@ -28,7 +28,7 @@ import (
 // before the server does, finds that record, and checks afterwards that the restored WAL leaves the source's there.
 //
 // openGauss takes no time from COMMIT PREPARED and ROLLBACK PREPARED, and would replay them (recoveryStopsHere in
-// xlog.cpp). If the stop is such a record, the server therefore gets WAL that ends before it.
+// xlog.cpp). If the stop is such a record or a PREPARE TRANSACTION, the server therefore gets WAL that ends before it.
 
 // targetWatch follows the WAL of one replay. The methods of a nil watch do nothing.
 type targetWatch struct {

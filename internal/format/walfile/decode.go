@@ -53,10 +53,16 @@ func (f Format) describe(rec *record, header, body []byte, magic uint16) {
 	if f == OpenGauss && rec.prepared {
 		data = data[min(8, len(data)):] // xl_xact_commit_prepared and xl_xact_abort_prepared begin with the transaction ID
 	}
+	if f == OpenGauss && manager == managerXact && info == infoPrepare {
+		const preparedAt = 24 // in TwoPhaseFileHeader (twophase.h)
+		rec.prepares, data = true, data[min(preparedAt, len(data)):]
+	}
 	rec.time = f.timeOf(rec, f == PostgreSQL && manager == managerXLog && info == infoEndOfRecovery, data)
 }
 
-// timeOf returns the time of a commit or rollback, or of a record with which a PostgreSQL timeline can begin
+func (rec *record) isTransactionStep() bool { return rec.commit || rec.rollback || rec.prepares }
+
+// timeOf returns the time of a commit, a rollback or a PREPARE, or of a record with which a PostgreSQL timeline can begin
 // (xl_xact_commit, xl_xact_abort, xl_end_of_recovery and CheckPoint). It is zero for other records.
 func (f Format) timeOf(rec *record, endsRecovery bool, data []byte) time.Time {
 	const epoch = 946684800 // 2000-01-01 in Unix seconds
@@ -65,7 +71,7 @@ func (f Format) timeOf(rec *record, endsRecovery bool, data []byte) time.Time {
 		checkpointTimeAt = 72
 	}
 	switch {
-	case (rec.commit || rec.rollback || endsRecovery) && len(data) >= 8:
+	case (rec.isTransactionStep() || endsRecovery) && len(data) >= 8:
 		return time.UnixMicro(epoch*1e6 + int64(binary.NativeEndian.Uint64(data))).UTC()
 	case f == PostgreSQL && rec.shutdown && len(data) >= checkpointTimeAt+8:
 		// The time is in whole seconds, so it is rounded up. The limits reject another layout.

@@ -36,6 +36,7 @@ const (
 	infoSwitch           = 0x40
 	infoEndOfRecovery    = 0x90
 	infoCommit           = 0x00
+	infoPrepare          = 0x10
 	infoAbort            = 0x20
 	infoCommitPrepared   = 0x30
 	infoAbortPrepared    = 0x40
@@ -85,6 +86,7 @@ type record struct {
 	commit bool
 	// prepared is true if the record commits or rolls back a prepared transaction.
 	rollback, prepared bool
+	prepares           bool // the record is openGauss's PREPARE TRANSACTION
 	// previous is the start of the record before this one.
 	previous wal.LSN
 	checksum uint32

@@ -13,6 +13,8 @@ import (
 
 // TimeScan finds the record before which a restore to a time must stop: the first commit or rollback with a later
 // time. It reads the WAL in parts, and in sequence as recovery does.
+//
+// On openGauss, a later PREPARE TRANSACTION is a stop too, because even readers wait for a recovered prepared transaction.
 type TimeScan struct {
 	Target time.Time // if it is zero, the scan finds no stop
 	// End is the position at which the next Read begins; at first, the start of the backup.
@@ -23,11 +25,11 @@ type TimeScan struct {
 	Stop       Stop   // zero until it is found
 }
 
-// Stop describes the first commit or rollback after a time.
+// Stop describes the record at which a [TimeScan] has stopped.
 type Stop struct {
 	Mark // without a timeline
 	Time time.Time
-	// Prepared is true for COMMIT PREPARED and ROLLBACK PREPARED.
+	// Prepared is true for PREPARE TRANSACTION, COMMIT PREPARED and ROLLBACK PREPARED.
 	Prepared bool
 }
 
@@ -68,8 +70,8 @@ func (s *TimeScan) Read(ctx context.Context, l *Log) error {
 
 func (s *TimeScan) add(rec record) {
 	mark := Mark{Start: rec.start, Checksum: rec.checksum}
-	if (rec.commit || rec.rollback) && !s.Target.IsZero() && rec.time.After(s.Target) {
-		s.Stop = Stop{Mark: mark, Time: rec.time, Prepared: rec.prepared}
+	if rec.isTransactionStep() && !s.Target.IsZero() && rec.time.After(s.Target) {
+		s.Stop = Stop{Mark: mark, Time: rec.time, Prepared: rec.prepared || rec.prepares}
 		return
 	}
 	s.Last = mark

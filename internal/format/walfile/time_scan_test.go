@@ -59,6 +59,20 @@ func TestTimeScanStopsAtTheFirstLaterTransaction(t *testing.T) {
 	}
 }
 
+func TestTimeScanOfOpenGaussStopsAtALaterPrepare(t *testing.T) {
+	target := time.Date(2026, 3, 14, 9, 30, 0, 0, time.UTC)
+	b, dir := waltest.New(walfile.OpenGauss), t.TempDir()
+	b.PrepareAt(target)
+	b.PrepareAt(target.Add(time.Microsecond))
+	want := b.Last()
+	b.CommitAt(target.Add(time.Second))
+	b.Write(t, dir)
+	s := walfile.TimeScan{Target: target, End: waltest.SegmentSize}
+	if scanDir(t, &s, dir, walfile.OpenGauss); s.Stop.Start != want || !s.Stop.Prepared {
+		t.Errorf("the scan has found %+v, want the second PREPARE at %s", s.Stop, want)
+	}
+}
+
 func TestTimeScanPassesNoDamage(t *testing.T) {
 	target := time.Date(2026, 3, 14, 9, 30, 0, 0, time.UTC)
 	for name, damage := range map[string]func(*waltest.Builder){

@@ -53,8 +53,8 @@ func Write(t testing.TB, conn *pgx.Conn, switchWAL string) (moments []Moment) {
 	return moments
 }
 
-// State lists the rows and the prepared transactions. It omits the one that is prepared just after a moment, because a
-// replay stops only at a commit or a rollback.
+// State lists the rows and the prepared transactions. It omits the one that is prepared just after a moment, because
+// PostgreSQL's replay stops only at a commit or a rollback.
 func State(t testing.TB, conn *pgx.Conn) string {
 	t.Helper()
 	return describe(t, conn, ask(t, conn, preparedQuery))

@@ -50,6 +50,11 @@ func (b *Builder) CommitPreparedAt(t time.Time) wal.LSN { return b.endPrepared(0
 // RollbackPreparedAt is like CommitPreparedAt for a ROLLBACK PREPARED.
 func (b *Builder) RollbackPreparedAt(t time.Time) wal.LSN { return b.endPrepared(0x40, t) }
 
+// PrepareAt appends openGauss's record of a PREPARE TRANSACTION, and returns its end position.
+func (b *Builder) PrepareAt(t time.Time) wal.LSN {
+	return b.add(1, 0x10, slices.Concat([]byte{255, 32}, make([]byte, 24), timestamp(t)[2:]))
+}
+
 // RollbackAt is like CommitAt for a rollback.
 func (b *Builder) RollbackAt(t time.Time) wal.LSN { return b.add(1, 0x20, timestamp(t)) }
 
