@@ -283,9 +283,10 @@ func (p *twoHosts) probe(h *pairHost) {
 		})
 		return
 	}
+	knocks := h.voter.Seal != 0 || h.voter.Unsure
 	probe := pair.Probe{
 		Began: h.clock(), Doubts: h.voter.Doubts, PeerOpen: o.serves() && o.votes && o.voter.Seal == 0 && p.linked(),
-		Peer: h.peerPower, HostAnswered: (h.voter.Seal != 0 || h.voter.Unsure) && o.m.up && !o.suspended() && p.linked(),
+		Peer: h.peerPower, HostAnswered: knocks && o.m.up && !o.suspended() && p.linked(),
 	}
 	run := h.run
 	finish := func() {

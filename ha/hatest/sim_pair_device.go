@@ -161,7 +161,9 @@ func (p *twoHosts) call(h *pairHost, step pair.Step, done func(pair.Power)) {
 				power = p.powerOf(target)
 			}
 			// The proof assumes that the survivor of a recovery is not suspended while the other host runs.
-			h.forked = h.forked || (answers && h.superseded() && target != h && target.suspended())
+			if answers && h.superseded() && target != h && target.suspended() {
+				h.forked = true
+			}
 		})
 	}
 	m.later(min(took, limit), func() { done(power) })

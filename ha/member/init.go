@@ -152,7 +152,7 @@ func (f *initFile) write(ctx context.Context, path string) (Config, error) {
 	if err != nil {
 		return Config{}, fmt.Errorf("member: init: %w", err)
 	}
-	for _, w := range powerTimeoutWarnings(ctx, c) {
+	for _, w := range powerTimeoutWarnings(ctx, &c) {
 		c.origin.Warnings = append(c.origin.Warnings, (*configfile.Problem)(w))
 	}
 	f.reportCompatibility()
