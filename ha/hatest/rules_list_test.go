@@ -25,9 +25,10 @@ import (
 // entry only if it checks exactly that rule. A different check needs a new rule code.
 var checkedBy = map[string]string{
 	"R1":                "checkHoldsGrant checkWithoutLease two",
-	"T1":                "continueAlone",
+	"T1":                "checkStores continueAlone",
 	"T2":                "poweredOff",
 	"T3":                "poweredOff",
+	"T4":                "acknowledges",
 	"E1":                "checkWithoutLease runsOnPledges",
 	"E2":                "becameWritable checkPledges",
 	"E3":                "checkPledges",
