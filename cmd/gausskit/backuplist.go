@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 )
 
 func (p *program) backupListCommand() *cobra.Command {
@@ -46,7 +46,7 @@ func (p *program) backupListCommand() *cobra.Command {
 
 func (p *program) backupListText(list member.BackupList) string {
 	var w strings.Builder
-	format := func(t time.Time) string { return t.Local().Format(backuprepo.TimeLayout) }
+	format := func(t time.Time) string { return t.Local().Format(repository.TimeLayout) }
 	fmt.Fprintln(&w, plain(list.Location))
 	if len(list.Archives) == 0 {
 		return w.String() + "no backups\n"

@@ -14,8 +14,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/data/inplace"
-	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/backup/inplace"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 )
 
 // restoreCommand is "gausskit restore".

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/data/restore"
-	"github.com/gausskit/gausskit/internal/engine/archivesetup"
+	"github.com/gausskit/gausskit/internal/backup/archivesetup"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/format/pgformat"
 	"github.com/gausskit/gausskit/internal/host/command"
 	"github.com/gausskit/gausskit/internal/host/wait"

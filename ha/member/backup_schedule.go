@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/ha/member/internal/schedule"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -68,10 +68,10 @@ func (p scheduledBackups) observe() backupState {
 	if b.responsible {
 		s, _ := p.node.Cluster() // empty until the store has been read
 		b.system, b.takesWrites = s.SystemID, local.TakesWrites && p.clock().MaySchedule()
-		results := newerBackups(ha.Backups{}, s.Backups, time.Now().Add(backuprepo.ClockTolerance))
+		results := newerBackups(ha.Backups{}, s.Backups, time.Now().Add(repository.ClockTolerance))
 		for i := range s.Members { // the cluster's value is the latest, which may be in the future
 			if m := &s.Members[i].Status; m.SystemID == s.SystemID {
-				results = newerBackups(results, m.Backups, time.Now().Add(backuprepo.ClockTolerance))
+				results = newerBackups(results, m.Backups, time.Now().Add(repository.ClockTolerance))
 			}
 		}
 		if results.Last != 0 {

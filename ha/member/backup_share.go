@@ -13,7 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member/internal/clocks"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -75,7 +75,7 @@ func (p backupRecordCopier) run(ctx context.Context) {
 // replaces its own, so that a wrong clock cannot hide later backups.
 func newerBackups(own, others ha.Backups, now time.Time) ha.Backups {
 	newer := func(theirs, ours int64) bool {
-		return theirs <= now.UnixNano() && (theirs > ours || ours > now.Add(backuprepo.ClockTolerance).UnixNano())
+		return theirs <= now.UnixNano() && (theirs > ours || ours > now.Add(repository.ClockTolerance).UnixNano())
 	}
 	completes := others.Last == own.Last && own.Stored == "" // an older manager copies only the time
 	if (newer(others.Last, own.Last) && others.Last != 0) || completes {
@@ -87,7 +87,7 @@ func newerBackups(own, others ha.Backups, now time.Time) ha.Backups {
 	if newer(others.Failed.At, own.Failed.At) {
 		own.Failed = others.Failed
 	}
-	if own.Failed.At < own.Verified.At && own.Verified.At <= now.Add(backuprepo.ClockTolerance).UnixNano() {
+	if own.Failed.At < own.Verified.At && own.Verified.At <= now.Add(repository.ClockTolerance).UnixNano() {
 		own.Failed = ha.BackupFailure{}
 	}
 	return own

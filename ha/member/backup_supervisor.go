@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/data/exclusive"
+	"github.com/gausskit/gausskit/internal/backup/exclusive"
 	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 

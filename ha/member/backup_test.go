@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 )
 
 func TestTargetTimesInCommonFormats(t *testing.T) {

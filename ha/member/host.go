@@ -13,8 +13,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
-	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/backup/repository"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
 	"github.com/gausskit/gausskit/internal/host/command"
@@ -153,6 +153,6 @@ func (h localHost) backupRecords(as engine.Account) restore.Records {
 }
 
 // repositorySetup returns the part of a repository's setup that describes this member's directories.
-func (h localHost) repositorySetup() backuprepo.Setup {
-	return backuprepo.Setup{Gauss: h.gauss, DataDir: h.dataDir, RunDir: h.runDir}
+func (h localHost) repositorySetup() repository.Setup {
+	return repository.Setup{Gauss: h.gauss, DataDir: h.dataDir, RunDir: h.runDir}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/ha/watchdog"
-	"github.com/gausskit/gausskit/internal/data/setaside"
+	"github.com/gausskit/gausskit/internal/backup/setaside"
 )
 
 // NodeConfig converts a configuration to an [ha.Config]. The hooks run the configured programs. The

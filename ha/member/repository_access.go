@@ -17,7 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 )
 
 // repositoryAccess opens one cluster's part of a backup repository from this host.
@@ -26,9 +26,9 @@ type repositoryAccess struct {
 	key       string // of the repository in the member file
 	place     Repository
 	cluster   string
-	member    backuprepo.Claimant
+	member    repository.Claimant
 	retention string // of backupRepository; a restore needs none
-	staging   string // see [backuprepo.Setup].Staging
+	staging   string // see [repository.Setup].Staging
 	termless  bool
 }
 
@@ -42,8 +42,8 @@ func (c *Config) ownRepository() repositoryAccess {
 	}
 }
 
-func (c *Config) claimant() backuprepo.Claimant {
-	member := backuprepo.Claimant{Name: c.Name, Address: c.Address, Nodes: map[ha.MemberID]string{}}
+func (c *Config) claimant() repository.Claimant {
+	member := repository.Claimant{Name: c.Name, Address: c.Address, Nodes: map[ha.MemberID]string{}}
 	for _, text := range cmp.Or(c.Store.Embedded, &Embedded{}).Peers {
 		node, err := control.ParsePeer(text)
 		if onEveryHost := node.Host == "localhost" || net.ParseIP(node.Host).IsLoopback(); err == nil && !onEveryHost {
@@ -64,7 +64,7 @@ func (c *Config) sourceRepository() repositoryAccess {
 }
 
 // open finds the tool and reads the credentials. It does not contact the repository.
-func (r repositoryAccess) open(ctx context.Context) (backuprepo.Setup, error) {
+func (r repositoryAccess) open(ctx context.Context) (repository.Setup, error) {
 	s := r.host.repositorySetup()
 	local, err := r.host.backupServer(ctx)
 	if err != nil {
@@ -79,11 +79,11 @@ func (r repositoryAccess) open(ctx context.Context) (backuprepo.Setup, error) {
 	s.Superuser = local.dsn.User
 	s.BinDir = local.bin
 	s.SocketDir, s.Port = splitAddress(local.dsn.Addresses[0])
-	s.Days, _ = backuprepo.ParseRetention(r.retention) // a restore needs none
+	s.Days, _ = repository.ParseRetention(r.retention) // a restore needs none
 	if err := r.host.addStorage(&s); err != nil {
 		return s, r.host.origin.problem(r.key, "%v", err)
 	}
-	if s.Location, err = backuprepo.ParseLocation(r.place.Location); err != nil {
+	if s.Location, err = repository.ParseLocation(r.place.Location); err != nil {
 		return s, r.host.origin.problem(r.key+".location", "%v", err)
 	}
 	if s.Program, err = r.findTool(local.bin); err != nil {
@@ -103,10 +103,10 @@ func (r repositoryAccess) open(ctx context.Context) (backuprepo.Setup, error) {
 	return s, nil
 }
 
-func (s S3) read() (out backuprepo.S3, err error) {
-	out = backuprepo.S3{Region: s.Region, CA: s.CA, PathStyle: s.Addressing == "path" || (s.Addressing == "" && s.Endpoint != "")}
+func (s S3) read() (out repository.S3, err error) {
+	out = repository.S3{Region: s.Region, CA: s.CA, PathStyle: s.Addressing == "path" || (s.Addressing == "" && s.Endpoint != "")}
 	if s.Endpoint != "" {
-		out.Host, out.Port, err = backuprepo.ParseEndpoint(s.Endpoint)
+		out.Host, out.Port, err = repository.ParseEndpoint(s.Endpoint)
 	}
 	key := func(from Secret) string {
 		text, rerr := from.Read()
@@ -136,7 +136,7 @@ func (r repositoryAccess) findTool(bin string) (string, error) {
 // findRclone returns the path of rclone, or "" if the repository does not need it.
 func (r repositoryAccess) findRclone() (string, error) {
 	s := r.host.repositorySetup()
-	s.Location, _ = backuprepo.ParseLocation(r.place.Location) // an invalid one needs nothing
+	s.Location, _ = repository.ParseLocation(r.place.Location) // an invalid one needs nothing
 	if !s.NeedsRclone() {
 		return "", nil
 	}
@@ -181,7 +181,7 @@ func (r repositoryAccess) warnings() []*Problem {
 }
 
 // inRepository names the repository in an error, unless that is nil.
-func inRepository(s backuprepo.Setup, err error) error {
+func inRepository(s repository.Setup, err error) error {
 	if err == nil {
 		return nil
 	}

@@ -13,8 +13,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
-	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/backup/repository"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/host/wait"
@@ -46,7 +46,7 @@ func backupRole(s ha.LocalStatus) string {
 // archiveScript keeps the script for the server's archive commands current.
 type archiveScript struct {
 	config *Config // from which text was made
-	s3     backuprepo.S3
+	s3     repository.S3
 	text   string
 }
 

@@ -19,8 +19,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/params"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
-	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/backup/repository"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/filelock"
 	"github.com/gausskit/gausskit/internal/host/privilege"
@@ -61,11 +61,11 @@ func (c *Config) repositoryBackups() *repositoryBackups {
 
 // openArchive is the local database's archive in backupRepository.
 type openArchive struct {
-	backuprepo.Archive
+	repository.Archive
 	exists  bool
 	local   *repositoryBackups
-	setup   backuprepo.Setup
-	catalog backuprepo.Catalog
+	setup   repository.Setup
+	catalog repository.Catalog
 }
 
 // readArchive reads the repository's catalog. The archive itself may be absent or unreadable.
@@ -81,7 +81,7 @@ func (b *repositoryBackups) readArchive(ctx context.Context) (*openArchive, erro
 	if err != nil {
 		return nil, err
 	}
-	a := &openArchive{Archive: backuprepo.Archive{Name: name}, local: b, setup: s}
+	a := &openArchive{Archive: repository.Archive{Name: name}, local: b, setup: s}
 	return a, inRepository(s, a.refresh(ctx))
 }
 
@@ -152,7 +152,7 @@ func (b *repositoryBackups) backupOrigin() (o restore.Origin, digest string) {
 }
 
 // needs checks that the server archives to the repository, and returns what decides the next backup.
-func (a *openArchive) needs(ctx context.Context) (n backuprepo.Needs, err error) {
+func (a *openArchive) needs(ctx context.Context) (n repository.Needs, err error) {
 	b, version := a.local, "pg_catalog.current_setting('server_version_num')::int / 10000"
 	if b.host.gauss {
 		version = "pg_catalog.working_version_num()"
@@ -170,7 +170,7 @@ func (a *openArchive) needs(ctx context.Context) (n backuprepo.Needs, err error)
 		return n, errors.New("the server does not archive to backupRepository; " +
 			"remove the archive parameters that ALTER SYSTEM or postgresql.conf sets, and reload the member")
 	}
-	n = backuprepo.Needs{Full: scheduleOf(b.full, "@weekly"), Incremental: scheduleOf(b.incremental, "@daily"), Discarded: a.setup.Discarded()}
+	n = repository.Needs{Full: scheduleOf(b.full, "@weekly"), Incremental: scheduleOf(b.incremental, "@daily"), Discarded: a.setup.Discarded()}
 	_, n.Note.Digest = b.backupOrigin()
 	n.Note.Days = a.setup.Days
 	n.Note.Version, err = strconv.Atoi(fields[0])
@@ -178,7 +178,7 @@ func (a *openArchive) needs(ctx context.Context) (n backuprepo.Needs, err error)
 }
 
 // backUp takes a backup. The caller must hold the lock of the repository.
-func (a *openArchive) backUp(ctx context.Context, out io.Writer, full bool, note backuprepo.Note) error {
+func (a *openArchive) backUp(ctx context.Context, out io.Writer, full bool, note repository.Note) error {
 	b := a.local
 	local, err := b.host.backupServer(ctx)
 	if err != nil {
@@ -205,7 +205,7 @@ func (a *openArchive) backUp(ctx context.Context, out io.Writer, full bool, note
 		}
 		place, err := a.findNewBackup(ctx)
 		if err == nil && a.setup.Storage != nil { // as the server does for other backups, wait for the archive
-			_, err = a.shipWAL(ctx, backuprepo.Shipment{})
+			_, err = a.shipWAL(ctx, repository.Shipment{})
 		}
 		return place, err
 	})
@@ -260,7 +260,7 @@ func (b *repositoryBackups) lock(ctx context.Context, out io.Writer) (io.Closer,
 
 // removeStaged frees the space that a killed backup or restore has used on its way to or from a bucket.
 func (b *repositoryBackups) removeStaged(ctx context.Context) error {
-	if left := (backuprepo.Setup{Staging: b.access.staging}); !left.HasStaged() {
+	if left := (repository.Setup{Staging: b.access.staging}); !left.HasStaged() {
 		return nil
 	}
 	lock, err := b.lock(ctx, io.Discard)
@@ -327,7 +327,7 @@ func (a *openArchive) admit(ctx context.Context, out io.Writer, recorded ha.Back
 		return refusal{a.notOwned()}
 	}
 	err := a.checkPresent(ctx, recorded)
-	if errors.Is(err, errLostFiles) || errors.Is(err, backuprepo.ErrAbsent) {
+	if errors.Is(err, errLostFiles) || errors.Is(err, repository.ErrAbsent) {
 		if !slices.Contains(args, startOver) {
 			return refusal{err}
 		}
@@ -351,7 +351,7 @@ func (a *openArchive) restoreNewest(ctx context.Context, r ha.Restore, scratchDi
 	if err := a.setup.Tool().ReadWAL(ctx, &a.Archive); err != nil {
 		return r, inRepository(a.setup, err)
 	}
-	_, b, err := backuprepo.Catalog{a.Archive}.Choose(backuprepo.Target{})
+	_, b, err := repository.Catalog{a.Archive}.Choose(repository.Target{})
 	if err != nil {
 		return r, inRepository(a.setup, err)
 	}

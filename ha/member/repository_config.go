@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/member/internal/schedule"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
-	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/backup/repository"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -66,7 +66,7 @@ func (c *Config) hasRepository() bool { return c.BackupRepository != BackupRepos
 func (r BackupRepository) place() Repository { return Repository{r.Location, r.S3} }
 
 // scheduleOf converts a validated schedule.
-func scheduleOf(text, usual string) backuprepo.Schedule {
+func scheduleOf(text, usual string) repository.Schedule {
 	times, err := schedule.Parse(cmp.Or(text, usual))
 	return func(last, now time.Time) bool { return err == nil && times.Due(last, now) } // "off" does not parse
 }
@@ -84,7 +84,7 @@ func (k *checker) backupRepository() {
 		return
 	}
 	k.repository(repositoryKey, r.place())
-	_, err := backuprepo.ParseRetention(r.Retention)
+	_, err := repository.ParseRetention(r.Retention)
 	k.add(r.Retention == "", repositoryKey+".retention", "missing: set it to how far back you may need to restore, such as 14d")
 	k.add(r.Retention != "" && err != nil, repositoryKey+".retention", "%v", err)
 	k.add(r.Full == off, repositoryKey+".full", "cannot be off, because a backup expires only after a later full one")
@@ -105,7 +105,7 @@ func (k *checker) backupRepository() {
 }
 
 func (k *checker) repository(key string, r Repository) {
-	at, err := backuprepo.ParseLocation(r.Location)
+	at, err := repository.ParseLocation(r.Location)
 	switch {
 	case r.Location == "":
 		k.add(true, key+".location", missing)
@@ -116,7 +116,7 @@ func (k *checker) repository(key string, r Repository) {
 		home := at.Below(k.c.Cluster).Path
 		k.add(engine.Within(k.c.DataDir, home) || engine.Within(k.c.runDir(), home), key+".location", "%s must be outside dataDir and server.runDir", home)
 	default:
-		_, _, err := backuprepo.ParseEndpoint(r.S3.Endpoint)
+		_, _, err := repository.ParseEndpoint(r.S3.Endpoint)
 		given := r.S3.Endpoint != "" || k.c.origin.has(key+".s3.endpoint") // an unset variable of a template must not select AWS
 		k.add(given && err != nil, key+".s3.endpoint", "%v", err)
 		k.add(strings.Trim(strings.ToLower(r.S3.Region), "abcdefghijklmnopqrstuvwxyz0123456789-_") != "",

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 

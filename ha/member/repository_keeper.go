@@ -17,7 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member/internal/clocks"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
@@ -42,7 +42,7 @@ type repositoryDuty struct {
 // repositoryCue holds the values whose change makes a repositoryKeeper look at the repository at once.
 type repositoryCue struct {
 	config      *Config
-	s3          backuprepo.S3
+	s3          repository.S3
 	digest      string
 	results     ha.Backups
 	takesWrites bool
@@ -359,10 +359,10 @@ func (k *repositoryKeeper) expire(ctx context.Context, a *openArchive, verified 
 		good = time.Unix(0, verified.Taken)
 	}
 	err := tool.Expire(ctx, a.Name, a.NeededFulls(a.setup.Days, now, good))
-	var formers backuprepo.Catalog
+	var formers repository.Catalog
 	if err == nil && (!verifies || verified.At != 0) { // until then, a former archive has the last good backup
 		formers, err = tool.Remnants(ctx, a.catalog)
-		formers = append(formers, slices.DeleteFunc(slices.Clone(a.catalog), func(former backuprepo.Archive) bool { return len(former.Backups) == 0 })...)
+		formers = append(formers, slices.DeleteFunc(slices.Clone(a.catalog), func(former repository.Archive) bool { return len(former.Backups) == 0 })...)
 	}
 	if err == nil {
 		err = k.deleteFormers(ctx, a, formers, now)
@@ -374,8 +374,8 @@ func (k *repositoryKeeper) expire(ctx context.Context, a *openArchive, verified 
 }
 
 // deleteFormers deletes those archives of former databases that are no longer needed.
-func (k *repositoryKeeper) deleteFormers(ctx context.Context, a *openArchive, formers backuprepo.Catalog, now time.Time) error {
-	if !slices.ContainsFunc(formers, func(former backuprepo.Archive) bool { return former.Outlived(a.Archive, a.setup.Days, now) }) {
+func (k *repositoryKeeper) deleteFormers(ctx context.Context, a *openArchive, formers repository.Catalog, now time.Time) error {
+	if !slices.ContainsFunc(formers, func(former repository.Archive) bool { return former.Outlived(a.Archive, a.setup.Days, now) }) {
 		return nil
 	}
 	tool := a.setup.Tool()
@@ -405,7 +405,7 @@ func (k *repositoryKeeper) verify(ctx context.Context, a *openArchive, c *Config
 	// gs_probackup lists a backup while it still validates and locks it. The primary records the backup afterwards.
 	last := a.Latest()
 	locked := a.setup.Gauss && time.Unix(0, results.Last).Before(last.Start) && time.Since(last.End) < validationGrace
-	if waits || locked || backuprepo.Verifier(&status) != c.Name || !a.VerificationDue(schedule, results, time.Now()) {
+	if waits || locked || repository.Verifier(&status) != c.Name || !a.VerificationDue(schedule, results, time.Now()) {
 		k.verifyErr, k.verifyFailures = nil, 0
 		return
 	}

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -24,11 +24,11 @@ const alarmRecoveryPointLate ha.AlarmCode = "recovery-point-late"
 // pointSource connects a pointWatch with the local server and the repository.
 type pointSource interface {
 	// sample also returns archive_timeout.
-	sample(ctx context.Context) (backuprepo.Sample, time.Duration, error)
+	sample(ctx context.Context) (repository.Sample, time.Duration, error)
 	switchWAL(ctx context.Context) error
 	isQueued(segment string) bool
 	// reach returns a zero result if the repository lacks the cluster's backups.
-	reach(ctx context.Context, recorded ha.Backups) (backuprepo.Reach, error)
+	reach(ctx context.Context, recorded ha.Backups) (repository.Reach, error)
 	save(ctx context.Context, p ha.RecoveryPoint) error
 }
 
@@ -43,7 +43,7 @@ type pointWatch struct {
 	costlySwitch bool
 
 	noSwitchUntil time.Time
-	tracker       *backuprepo.Tracker
+	tracker       *repository.Tracker
 	term          ha.Term
 	saved         ha.RecoveryPoint
 	timeout       time.Duration // archive_timeout
@@ -120,7 +120,7 @@ func (w *pointWatch) begin(term ha.Term) {
 	if w.costlySwitch && earlier.Term == term { // only the manager has restarted
 		w.noSwitchUntil = time.Now().Add(w.grace())
 	}
-	w.tracker, w.term = backuprepo.NewTracker(earlier), term
+	w.tracker, w.term = repository.NewTracker(earlier), term
 }
 
 // check samples the WAL, has it archived if that is due, and compares it with the repository.
@@ -159,7 +159,7 @@ func (w *pointWatch) check(ctx context.Context) error {
 	case reach.Backup.Label == "":
 		err = errors.New("the repository has no backup that can be restored")
 	case reach.Timeline > sample.Timeline:
-		reach, err = backuprepo.Reach{}, fmt.Errorf("%w: it would follow timeline %d, which is not this cluster's", errBrokenArchive, reach.Timeline)
+		reach, err = repository.Reach{}, fmt.Errorf("%w: it would follow timeline %d, which is not this cluster's", errBrokenArchive, reach.Timeline)
 	case reach.Missing != "":
 		err = fmt.Errorf("%w: the repository lacks %s", errBrokenArchive, reach.Missing)
 	}
@@ -218,12 +218,12 @@ func (w *pointWatch) report(err error, began time.Time) {
 type localPointSource struct {
 	config func() *Config
 	system string // the cluster's database
-	seen   backuprepo.Listings
+	seen   repository.Listings
 	// shipped is true if the last check has archived the WAL of shared storage.
 	shipped bool
 }
 
-// The sample queries return archive_mode, archive_timeout, [backuprepo.Sample].Commits, the segment size, the position and its
+// The sample queries return archive_mode, archive_timeout, [repository.Sample].Commits, the segment size, the position and its
 // timeline. The end of a transaction always changes the snapshot in PostgreSQL. That is not so in openGauss.
 const (
 	sampleArchiving = "SET search_path = pg_catalog; " +
@@ -233,7 +233,7 @@ const (
 	gaussSample = sampleArchiving + "'-', 16777216, pg_current_xlog_insert_location(), substr(pg_xlogfile_name(pg_current_xlog_location()), 1, 8)"
 )
 
-func (l *localPointSource) sample(ctx context.Context) (s backuprepo.Sample, timeout time.Duration, err error) {
+func (l *localPointSource) sample(ctx context.Context) (s repository.Sample, timeout time.Duration, err error) {
 	c, query := l.config(), postgresSample
 	if c.sharesStorage() {
 		return l.samplePool(ctx)
@@ -279,20 +279,20 @@ func (l *localPointSource) isQueued(segment string) bool {
 	return !errors.Is(err, os.ErrNotExist)
 }
 
-func (l *localPointSource) reach(ctx context.Context, cluster ha.Backups) (backuprepo.Reach, error) {
+func (l *localPointSource) reach(ctx context.Context, cluster ha.Backups) (repository.Reach, error) {
 	backups := l.config().repositoryBackups()
 	recorded := backups.recorded(cluster)
 	a, err := backups.readArchive(ctx)
 	if err != nil {
-		return backuprepo.Reach{}, err
+		return repository.Reach{}, err
 	}
-	if err := a.checkPresent(ctx, recorded); errors.Is(err, errLostFiles) || errors.Is(err, backuprepo.ErrAbsent) {
-		return backuprepo.Reach{}, fmt.Errorf("%w: %w", errBrokenArchive, err)
+	if err := a.checkPresent(ctx, recorded); errors.Is(err, errLostFiles) || errors.Is(err, repository.ErrAbsent) {
+		return repository.Reach{}, fmt.Errorf("%w: %w", errBrokenArchive, err)
 	} else if err != nil {
-		return backuprepo.Reach{}, err
+		return repository.Reach{}, err
 	}
 	if !a.IsOwnedBy(a.setup.Member) { // its segments may have the names of this server's
-		return backuprepo.Reach{}, a.notOwned()
+		return repository.Reach{}, a.notOwned()
 	}
 	if a.setup.Storage != nil {
 		return l.reachPool(ctx, a)

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -36,10 +36,10 @@ func (m *modelServer) do(change func()) {
 	change()
 }
 
-func (m *modelServer) sample(context.Context) (s backuprepo.Sample, timeout time.Duration, _ error) {
+func (m *modelServer) sample(context.Context) (s repository.Sample, timeout time.Duration, _ error) {
 	m.do(func() {
 		m.insert += 100
-		s = backuprepo.Sample{At: time.Now(), Timeline: 2, LSN: m.insert, SegmentSize: modelSegment, Commits: fmt.Sprint(m.insert)}
+		s = repository.Sample{At: time.Now(), Timeline: 2, LSN: m.insert, SegmentSize: modelSegment, Commits: fmt.Sprint(m.insert)}
 	})
 	return s, time.Minute, nil
 }
@@ -54,12 +54,12 @@ func (m *modelServer) switchWAL(context.Context) error {
 
 func (*modelServer) isQueued(string) bool { return false }
 
-func (m *modelServer) reach(context.Context, ha.Backups) (r backuprepo.Reach, err error) {
+func (m *modelServer) reach(context.Context, ha.Backups) (r repository.Reach, err error) {
 	m.do(func() {
 		if !m.stalled {
 			m.archived = m.insert - m.insert%modelSegment
 		}
-		r, err = backuprepo.Reach{Backup: backuprepo.Backup{Label: "b"}, Timeline: 2, End: m.archived, Missing: m.missing}, m.err
+		r, err = repository.Reach{Backup: repository.Backup{Label: "b"}, Timeline: 2, End: m.archived, Missing: m.missing}, m.err
 	})
 	return r, err
 }

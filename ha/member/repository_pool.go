@@ -12,8 +12,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
-	"github.com/gausskit/gausskit/internal/data/dssdb"
+	"github.com/gausskit/gausskit/internal/backup/dssdb"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -28,7 +28,7 @@ func (h localHost) storage() (*dssdb.Storage, error) {
 }
 
 // addStorage completes the setup of a repository.
-func (h localHost) addStorage(s *backuprepo.Setup) (err error) {
+func (h localHost) addStorage(s *repository.Setup) (err error) {
 	s.Storage, err = h.storage()
 	if s.Storage != nil {
 		s.Env = append(s.Env, "DSS_HOME="+s.Storage.Home)
@@ -89,7 +89,7 @@ func recordEnd(insert ha.LSN) ha.LSN {
 }
 
 // shipWAL completes a request to archive the WAL that the server has now, and carries it out.
-func (a *openArchive) shipWAL(ctx context.Context, q backuprepo.Shipment) (end ha.LSN, err error) {
+func (a *openArchive) shipWAL(ctx context.Context, q repository.Shipment) (end ha.LSN, err error) {
 	account, err := a.local.host.account()
 	if err != nil {
 		return 0, err
@@ -105,22 +105,22 @@ func (a *openArchive) shipWAL(ctx context.Context, q backuprepo.Shipment) (end h
 }
 
 // samplePool implements [pointSource].sample. Each position can be archived at once, as if it ended a segment.
-func (l *localPointSource) samplePool(ctx context.Context) (s backuprepo.Sample, timeout time.Duration, err error) {
+func (l *localPointSource) samplePool(ctx context.Context) (s repository.Sample, timeout time.Duration, err error) {
 	const period = 30 * time.Second // as archive_timeout, it sets the pace of the checks
-	s = backuprepo.Sample{At: time.Now(), Timeline: 1, SegmentSize: 1}
+	s = repository.Sample{At: time.Now(), Timeline: 1, SegmentSize: 1}
 	s.LSN, err = l.config().sqlClient().flushedEnd(ctx)
 	return s, period, err
 }
 
 // reachPool archives WAL for a limited time, and then implements [pointSource].reach.
-func (l *localPointSource) reachPool(ctx context.Context, a *openArchive) (backuprepo.Reach, error) {
+func (l *localPointSource) reachPool(ctx context.Context, a *openArchive) (repository.Reach, error) {
 	if !a.exists {
-		return backuprepo.Reach{}, nil
+		return repository.Reach{}, nil
 	}
-	end, err := a.shipWAL(ctx, backuprepo.Shipment{Resync: !l.shipped, Until: time.Now().Add(20 * time.Second)})
+	end, err := a.shipWAL(ctx, repository.Shipment{Resync: !l.shipped, Until: time.Now().Add(20 * time.Second)})
 	l.shipped = err == nil
 	if err != nil {
-		return backuprepo.Reach{}, err
+		return repository.Reach{}, err
 	}
 	reach, err := a.setup.Tool().Reach(ctx, a.Archive, &l.seen)
 	return reach.WithTails(end), inRepository(a.setup, err)

@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/params"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
-	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/backup/repository"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
@@ -53,7 +53,7 @@ func (k *checker) restoreFromRepository() {
 }
 
 // tracedCatalog lists the backups and the WAL in a repository.
-func tracedCatalog(ctx context.Context, s backuprepo.Setup) (backuprepo.Catalog, error) {
+func tracedCatalog(ctx context.Context, s repository.Setup) (repository.Catalog, error) {
 	all, err := s.Tool().List(ctx)
 	for i := 0; err == nil && i < len(all); i++ {
 		if all[i].Err == nil {
@@ -66,12 +66,12 @@ func tracedCatalog(ctx context.Context, s backuprepo.Setup) (backuprepo.Catalog,
 // repositoryRestore finds the backup in a repository from which a new cluster starts.
 type repositoryRestore struct {
 	source repositoryAccess
-	target backuprepo.Target
+	target repository.Target
 }
 
 func (c *Config) repositoryRestore() repositoryRestore {
 	r := &c.Setup.Restore
-	target := backuprepo.Target{Archive: r.Archive, Backup: r.Backup, Timeline: uint32(r.Timeline)}
+	target := repository.Target{Archive: r.Archive, Backup: r.Backup, Timeline: uint32(r.Timeline)}
 	target.Time, _ = restore.ParseTime(r.Time) // validated, or empty
 	return repositoryRestore{source: c.sourceRepository(), target: target}
 }

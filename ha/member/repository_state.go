@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 )
 
 // The states of a repository that end only when an operator acts.
@@ -35,7 +35,7 @@ func (a *openArchive) checkPresent(ctx context.Context, recorded ha.Backups) err
 	switch {
 	case err != nil:
 	case len(lost) > 1 && !a.exists: // a backup has written below the mount point after the share was lost
-		err = backuprepo.Absent("archive " + a.Name)
+		err = repository.Absent("archive " + a.Name)
 	case len(lost) > 0:
 		err = fmt.Errorf("%w %s, so it cannot be used; find out what deletes files there, such as a lifecycle rule, "+
 			"and then put them back, or run gausskit backup --start-over on the primary's host", errLostFiles, strings.Join(lost, " and "))
@@ -45,7 +45,7 @@ func (a *openArchive) checkPresent(ctx context.Context, recorded ha.Backups) err
 		err = a.setup.CheckRecorded(a.Archive, recorded)
 	}
 	if err == nil && !a.exists && a.setup.IsPermitted(a.Name) {
-		err = backuprepo.Absent("archive " + a.Name)
+		err = repository.Absent("archive " + a.Name)
 	}
 	return inRepository(a.setup, err)
 }
@@ -102,7 +102,7 @@ func (a *openArchive) futureWarning() string {
 	}
 	return fmt.Sprintf("backup %s is dated %s, which is in the future, so a restore to a time cannot use it; "+
 		"correct the clocks, and then run gausskit backup --drop-future on the primary's host",
-		future[0].Label, future[0].End.UTC().Format(backuprepo.TimeLayout))
+		future[0].Label, future[0].End.UTC().Format(repository.TimeLayout))
 }
 
 // dropFuture deletes the backups that are dated in the future. The newest backup must be a full one that replaces them.
@@ -115,7 +115,7 @@ func (a *openArchive) dropFuture(ctx context.Context, out io.Writer) error {
 		if err := a.setup.Tool().DeleteBackup(ctx, a.Name, b.Label); err != nil {
 			return inRepository(a.setup, fmt.Errorf("cannot delete the backup %s: %w", b.Label, err))
 		}
-		fmt.Fprintf(out, "deleted backup %s, which was dated %s\n", b.Label, b.End.UTC().Format(backuprepo.TimeLayout))
+		fmt.Fprintf(out, "deleted backup %s, which was dated %s\n", b.Label, b.End.UTC().Format(repository.TimeLayout))
 	}
 	return nil
 }

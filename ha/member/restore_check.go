@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
-	"github.com/gausskit/gausskit/internal/data/inplace"
-	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/backup/inplace"
+	"github.com/gausskit/gausskit/internal/backup/repository"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/host/wait"
@@ -152,15 +152,15 @@ func (k restoreCheck) judgeEnd(ctx context.Context, q inplace.Question) (risk st
 }
 
 // chooseInPlace returns the backup for a target, with the command's options in its errors. own is the archive of the present database.
-func chooseInPlace(all backuprepo.Catalog, own string, q inplace.Target) (archive string, b backuprepo.Backup, err error) {
-	t := backuprepo.Target{Time: q.Time, Archive: q.Archive, Backup: q.Backup, Present: own}
+func chooseInPlace(all repository.Catalog, own string, q inplace.Target) (archive string, b repository.Backup, err error) {
+	t := repository.Target{Time: q.Time, Archive: q.Archive, Backup: q.Backup, Present: own}
 	if archive, b, err = all.Choose(t); err != nil {
 		return "", b, errors.New(strings.NewReplacer(
 			"remove setup.restore.time and set setup.restore.cluster", "use --to latest", "setup.restore.", "--").Replace(err.Error()))
 	}
 	if !t.Time.IsZero() && (b.End.After(t.Time) || !t.Time.Before(b.Until.Add(time.Second))) { // Choose trusts a named backup
 		return "", b, fmt.Errorf("the backup %s reaches only the times from %s to %s",
-			b.Label, b.End.UTC().Format(backuprepo.TimeLayout), b.Until.UTC().Format(backuprepo.TimeLayout))
+			b.Label, b.End.UTC().Format(repository.TimeLayout), b.Until.UTC().Format(repository.TimeLayout))
 	}
 	return archive, b, nil
 }

@@ -9,17 +9,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/data/backuprepo"
-	"github.com/gausskit/gausskit/internal/data/inplace"
+	"github.com/gausskit/gausskit/internal/backup/inplace"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 )
 
 func TestChooseInPlace(t *testing.T) {
 	at := func(minute int) time.Time { return time.Date(2026, 3, 14, 9, minute, 0, 0, time.UTC) }
-	archive := func(name string, from, to int) backuprepo.Archive {
-		return backuprepo.Archive{Name: name, Written: at(to), Backups: []backuprepo.Backup{{Label: name + "F", Start: at(from), End: at(from), Until: at(to)}}}
+	archive := func(name string, from, to int) repository.Archive {
+		return repository.Archive{Name: name, Written: at(to), Backups: []repository.Backup{{Label: name + "F", Start: at(from), End: at(from), Until: at(to)}}}
 	}
 	// The cluster had the database 1, and then 2. It has undone a restore, which was 3.
-	all := backuprepo.Catalog{archive("1", 1, 9), archive("2", 10, 40), archive("3", 20, 30)}
+	all := repository.Catalog{archive("1", 1, 9), archive("2", 10, 40), archive("3", 20, 30)}
 	for _, c := range []struct {
 		target inplace.Target
 		want   string

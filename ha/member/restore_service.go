@@ -15,9 +15,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/data/inplace"
-	"github.com/gausskit/gausskit/internal/data/restore"
-	"github.com/gausskit/gausskit/internal/data/setaside"
+	"github.com/gausskit/gausskit/internal/backup/inplace"
+	"github.com/gausskit/gausskit/internal/backup/restore"
+	"github.com/gausskit/gausskit/internal/backup/setaside"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/privilege"
 )

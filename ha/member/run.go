@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/data/inplace"
-	"github.com/gausskit/gausskit/internal/data/setaside"
+	"github.com/gausskit/gausskit/internal/backup/inplace"
+	"github.com/gausskit/gausskit/internal/backup/setaside"
 	"github.com/gausskit/gausskit/internal/host/diskspace"
 )
 

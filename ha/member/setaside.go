@@ -13,8 +13,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/params"
-	"github.com/gausskit/gausskit/internal/data/restore"
-	"github.com/gausskit/gausskit/internal/data/setaside"
+	"github.com/gausskit/gausskit/internal/backup/restore"
+	"github.com/gausskit/gausskit/internal/backup/setaside"
 	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/engine/archivesetup"
+	"github.com/gausskit/gausskit/internal/backup/archivesetup"
 )
 
 // archivingWatch compares a streaming standby's archive parameters with its upstream's.

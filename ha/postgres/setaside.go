@@ -9,8 +9,8 @@ import (
 	"strconv"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/data/restore"
-	"github.com/gausskit/gausskit/internal/data/setaside"
+	"github.com/gausskit/gausskit/internal/backup/restore"
+	"github.com/gausskit/gausskit/internal/backup/setaside"
 )
 
 var _ ha.DataMover = (*Engine)(nil)

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/data/dssdb"
+	"github.com/gausskit/gausskit/internal/backup/dssdb"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/respool"

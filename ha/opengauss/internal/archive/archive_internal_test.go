@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 

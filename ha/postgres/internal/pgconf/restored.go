@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/backup/restore"
 )
 
 // BackupSetting returns the value of a setting in the files of a restored backup, including the

@@ -1,0 +1,329 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package repository
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/backup/restore"
+	"github.com/gausskit/gausskit/internal/format/quote"
+	"github.com/gausskit/gausskit/internal/host/command"
+)
+
+// probackup keeps a catalog of gs_probackup in a directory. The tool has no command that archives WAL, so a script does.
+type probackup struct{ Setup }
+
+const gaussSegmentSize = 16 << 20
+
+func (p probackup) path(parts ...string) string {
+	return filepath.Join(append([]string{p.Home().Path}, parts...)...)
+}
+
+func (p probackup) command(name, archive string, args ...string) command.Cmd {
+	return command.Cmd{Path: p.Program, Args: slices.Concat([]string{name, "-B", p.path(), "--instance=" + archive}, p.storageOptions(name), args)}
+}
+
+// archiveScript stores a segment, and fails until the archive exists. openGauss has no timelines, so after a failover
+// two primaries can have different segments of one name. The one from the later term belongs in the archive, whichever
+// arrives first, and the other is kept in the directory "replaced".
+//
+// A primary records its term before it stores a segment, so a predecessor that finds the segment also finds the term.
+// The predecessor's archiver then fails, which keeps its later segments out. The manager also runs the script, with
+// copies of segments. It then records the term only on a primary, because a standby's term_file can be from a failed promotion.
+const archiveScript = findArchive + `file=$home/wal/$archive/$2.gz terms=$home/terms/$archive
+[ -d "$home/wal/$archive" ] || { echo "$home/wal/$archive does not exist; the primary creates it before the first backup"; exit ` + restore.ExitArchiveNotReady + `; }
+permitted
+part=$(mktemp "$home/wal/$archive/.part-XXXXXXXX")
+trap 'rm -f "$part"' EXIT
+` + readTerm + `mkdir -p "$terms"
+if ` + onPrimary + ` && [ ! -e "$terms/$term" ]; then
+	touch "$terms/$term"
+	sync "$terms"
+fi
+gzip -1n <"$1" >"$part"
+sync "$part"
+case $2 in *` + restore.TailSuffix + `) mv -f "$part" "$file"; sync "$home/wal/$archive"; return; esac # a longer one replaces it
+ln "$part" "$file" 2>/dev/null || [ -e "$file" ] || mv -n "$part" "$file" # not every file system has links
+if [ -e "$part" ] && ! cmp -s "$part" "$file" && ! gzip -dc "$file" | cmp -s - "$1"; then
+	mkdir -p "$home/replaced"
+	aside=$home/replaced/$archive-$2-${part##*-}.gz known=$(ls "$terms")
+	for other in $known; do
+		[ "$other" -gt "$term" ] 2>/dev/null || continue
+		[ "$1" -ef "pg_xlog/$2" ] || exec mv "$part" "$aside"
+		echo "a later primary (term $other) uses the archive, which has a different $2; if this member is the current primary, delete $terms"
+		exit 1
+	done
+	cp "$file" "$aside"
+	sync "$aside"
+	mv -f "$part" "$file"
+fi
+sync "$home/wal/$archive"
+`
+
+// The parts that archiveScript shares with bucketArchiveScript. Both run in the data directory.
+const (
+	findArchive = `[ ! -e "$3" ] || archive=$archive-$(tr -cd 0-9- <"$3")` + "\n"
+	readTerm    = "term=0\n[ ! -s term_file ] || term=$(($(od -An -N4 -tu4 term_file)))\n"
+	onPrimary   = `{ [ "$1" -ef "pg_xlog/$2" ] || [ "${GAUSSKIT_ON_PRIMARY-}" = true ]; }`
+)
+
+func (p probackup) Script() string {
+	return p.scriptHead() + "unset LD_LIBRARY_PATH\nhome=" + quote.Shell(p.path()) + "\nrun() {\n" + archiveScript + "}\n" + p.scriptTail()
+}
+
+// listScript prints the input of parseControls. It adds a line with ownersKey for each owner of an archive, and one with
+// outerKey for each tablespace of a backup that is not in the backup's data directory.
+const listScript = `[ -e "$1" ] || exit 0; cd "$1"; [ -e backups ] || exit 0
+for file in ` + ownersKey + `/*; do
+	case $file in *.new) continue; esac
+	[ ! -f "$file" ] || sed "s|^|` + ownersKey + `:${file##*/} |" "$file"
+done
+cd backups
+find . -maxdepth 3 -size +0 \( -name pg_probackup.conf -o -name backup.control \) -exec grep -H '' {} +
+for map in ./*/*/database/tablespace_map; do
+	{ cat "$map" 2>/dev/null || [ ! -e "$map" ] || echo "0 (unreadable tablespace_map)"; } | while read -r oid location; do
+		case $location in +*) continue ;; */pg_location/*) [ ! -d "${map%/*}/pg_location/${location##*/pg_location/}" ] || continue; esac
+		printf '%s\n' "${map%/database/*}/tablespace_map:` + outerKey + `$oid = $location"
+	done
+done`
+
+// outerKey is followed by the OID of a tablespace.
+const outerKey = "outer-tablespace-"
+
+func (p probackup) List(ctx context.Context) (Catalog, error) {
+	if err := p.checkDirectory(ctx); err != nil {
+		return nil, err
+	}
+	began := time.Now()
+	for attempt := 1; ; attempt++ {
+		out, err := p.shell(ctx, shortTimeout, listScript, p.path())
+		if err == nil {
+			return parseCatalog(string(out)), nil
+		}
+		if attempt == listAttempts || time.Since(began) >= shortTimeout {
+			return nil, err
+		}
+	}
+}
+
+// listAttempts is how often listScript may fail. It takes no lock, and fails if a member deletes a file that it has just found.
+const listAttempts = 3
+
+// parseCatalog is like parseControls, but does not rely on dates in the future.
+func parseCatalog(text string) Catalog {
+	all := parseControls(text)
+	for _, a := range all {
+		a.sortForProbackup(time.Now())
+	}
+	return all
+}
+
+// sortForProbackup orders the backups by date, unless one is in the future. The positions come second, because those of
+// a replaced primary can be ahead of its successor's.
+func (a Archive) sortForProbackup(now time.Time) {
+	order := byDate
+	if len(a.Future(now)) > 0 {
+		order = byPosition
+	}
+	slices.SortFunc(a.Backups, order)
+}
+
+// parseControls reads the lines of a catalog's control files, each as ./INSTANCE/BACKUP/FILE:KEY = VALUE.
+func parseControls(text string) Catalog {
+	archives, controls := map[string]Archive{}, map[[2]string]map[string]string{}
+	owners := map[string][]string{}
+	for line := range strings.Lines(text) {
+		file, setting, _ := strings.Cut(line, ":")
+		if archive, address, ok := strings.Cut(strings.TrimSpace(setting), " "); ok && file == ownersKey {
+			owners[archive] = append(owners[archive], address)
+		}
+		parts := strings.Split(strings.TrimPrefix(file, "./"), "/")
+		if !archiveName.MatchString(parts[0]) {
+			continue
+		}
+		archives[parts[0]] = Archive{Name: parts[0]}
+		if key, value, ok := strings.Cut(setting, "="); ok && len(parts) == 3 {
+			id := [2]string(parts)
+			if controls[id] == nil {
+				controls[id] = map[string]string{}
+			}
+			controls[id][strings.TrimSpace(key)] = strings.Trim(value, " '\r\n")
+		}
+	}
+	for name := range archives {
+		archives[name] = Archive{Name: name, Owners: owners[name]}
+	}
+	for id, c := range controls {
+		finished := c["status"] == "OK" || c["status"] == "DONE"
+		if !finished || archives[id[0]].Err != nil {
+			continue
+		}
+		start, serr := parseControlTime(c["start-time"])
+		end, eerr := parseControlTime(c["end-time"])
+		lsn, lerr := ha.ParseLSN(c["stop-lsn"])
+		timeline, terr := strconv.ParseUint(c["timelineid"], 10, 32)
+		if err := cmp.Or(serr, eerr, lerr, terr); err != nil {
+			archives[id[0]] = unreadable(id[0], fmt.Errorf("cannot parse backups/%s/%s/backup.control: %w", id[0], id[1], err))
+			continue
+		}
+		size, _ := strconv.ParseInt(c["pgdata-bytes"], 10, 64) // optional
+		from, _ := ha.ParseLSN(c["start-lsn"])                 // without it, nothing is recycled and no WAL expires
+		stored, _ := strconv.ParseInt(c[storedKey], 10, 64)    // only in a bucket
+		if c["storage-type"] == "DSS" {                        // pgdata-bytes omits the volumes
+			size, _ = strconv.ParseInt(c["uncompressed-bytes"], 10, 64)
+		}
+		a := archives[id[0]]
+		a.Backups = append(a.Backups, Backup{Label: id[1], Full: c["backup-mode"] == "FULL", Size: size, Note: parseNote(c["note"]),
+			Omitted: omittedBy(c), external: c["external-dirs"], StartLSN: from, parent: c["parent-backup-id"], stored: stored,
+			Start: start, End: end.Add(time.Second), EndLSN: lsn, EndSegment: restore.SegmentAt(uint32(timeline), lsn-1, gaussSegmentSize)})
+		archives[id[0]] = a
+	}
+	return Catalog(slices.Collect(maps.Values(archives))).sorted(byDate)
+}
+
+// omittedBy returns [Backup].Omitted for the lines of one backup.
+func omittedBy(control map[string]string) string {
+	var locations []string
+	for key, value := range control {
+		if strings.HasPrefix(key, outerKey) {
+			locations = append(locations, value)
+		}
+	}
+	slices.Sort(locations)
+	return strings.Join(omittedTablespaces(locations, filepath.SplitList(control["external-dirs"])), ", ")
+}
+
+func parseControlTime(text string) (time.Time, error) {
+	if t, err := time.Parse(time.DateTime+"-07:00", text); err == nil {
+		return t, nil
+	}
+	return time.Parse(time.DateTime+"-07", text)
+}
+
+func (p probackup) ReadWAL(ctx context.Context, a *Archive) error {
+	out, err := p.shell(ctx, longTimeout, `find "$1/" -name '*.gz' -ignore_readdir_race -printf '%f %Ts\n'`, p.path("wal", a.Name))
+	if err != nil {
+		return err
+	}
+	segments := map[string]time.Time{}
+	for line := range strings.Lines(string(out)) {
+		name, text, _ := strings.Cut(strings.TrimSpace(line), ".gz ")
+		if seconds, err := strconv.ParseInt(text, 10, 64); err == nil {
+			segments[name] = time.Unix(seconds, 0)
+		}
+	}
+	a.trace(segments, nil)
+	return nil
+}
+
+func (p probackup) Create(ctx context.Context, archive string) error {
+	// Unlike the tool's init, this can be repeated. An interrupted add-instance leaves empty directories.
+	const prepare = `umask 077; mkdir -p "$1/backups" "$1/wal"; rmdir "$1/backups/$2" "$1/wal/$2" 2>/dev/null || true`
+	if _, err := p.shell(ctx, shortTimeout, prepare, p.path(), archive); err != nil {
+		return err
+	}
+	_, err := p.run(ctx, shortTimeout, p.command("add-instance", archive, "-D", p.DataDir))
+	return err
+}
+
+func (p probackup) Backup(ctx context.Context, archive string, full bool, note Note, out io.Writer) error {
+	take := func(mode string) error { return p.takeComplete(ctx, archive, mode, note, out) }
+	a, err := readArchive(ctx, p, archive)
+	if err != nil {
+		return err
+	}
+	if err := p.deleteFailed(ctx, archive); err != nil { // repeated failures would fill the repository
+		fmt.Fprintf(out, "warning: cannot delete the failed backups: %v\n", err)
+	}
+	if !full && len(a.Future(time.Now())) == 0 { // the tool chooses the parent by date
+		err := take("PTRACK")
+		if err == nil || ctx.Err() != nil {
+			return err
+		}
+		// A member that was rebuilt has not tracked all changes since the last backup.
+		fmt.Fprintf(out, "taking a full backup, because the incremental one failed: %v\n", err)
+	}
+	return take("FULL")
+}
+
+// takeComplete takes a backup, and deletes it again unless it has the files that the server's catalogs list.
+func (p probackup) takeComplete(ctx context.Context, archive, mode string, note Note, out io.Writer) error {
+	earlier, err := readArchive(ctx, p, archive)
+	if err != nil {
+		return err
+	}
+	required, err := p.takeInventory(ctx, out)
+	if err != nil {
+		return err
+	}
+	if err := p.addFiller(ctx); err != nil {
+		return err
+	}
+	cmd := p.command("backup", archive, "-b", mode, "-D", p.DataDir, "--compress", "--log-level-console=warning", "--note="+note.String(),
+		"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", "postgres", "-w")
+	cmd.Args = append(cmd.Args, externalOptions(required.tablespaces)...)
+	cmd.Env = []string{withoutTimeouts(note.Version)}
+	if err := p.stream(ctx, &noiseFilter{out: out}, cmd); err != nil {
+		return err
+	}
+	now, err := readArchive(ctx, p, archive)
+	if err != nil {
+		return err
+	}
+	taken := now.newest(func(b Backup) bool { return earlier.labeled(b.Label).Label == "" })
+	if taken.Label == "" {
+		return errors.New("gs_probackup has succeeded, but its catalog has no new backup")
+	}
+	failure := p.checkComplete(ctx, archive, taken, required)
+	if failure == nil {
+		return nil
+	}
+	if err := p.DeleteBackup(context.WithoutCancel(ctx), archive, taken.Label); err != nil {
+		return fmt.Errorf("the backup %s is not known to be complete: %w; cannot delete it: %w", taken.Label, failure, err)
+	}
+	return fmt.Errorf("discarded the new backup: %w", failure)
+}
+
+// Delete does not use the tool's del-instance, which cannot be repeated. It begins with the control files, so that no incomplete backup is listed.
+func (p probackup) Delete(ctx context.Context, archive string) error {
+	const script = `cd "$1"; rm -f "backups/$2"/*/backup.control; rm -rf "terms/$2" "` + ownersKey + `/$2" "backups/$2" "wal/$2"`
+	_, err := p.shell(ctx, longTimeout, script, p.path(), archive)
+	return err
+}
+
+func (p probackup) Restore(ctx context.Context, archive, backup string) (run []string, walCommand string, env []string, err error) {
+	tablespaces, err := p.tablespaceMap(ctx, archive, backup)
+	if err != nil {
+		return nil, "", nil, err
+	}
+	a, err := readArchive(ctx, p, archive)
+	if err != nil {
+		return nil, "", nil, err
+	}
+	run = p.restoreCommand(archive, a.labeled(backup), tablespaces)
+	file := strings.ReplaceAll(quote.Shell(p.path("wal", archive)), "%", "%%") + "/%f.gz"
+	return run, "test -e " + file + " && gzip -dc " + file + ` > "%p"`, nil, nil
+}
+
+// tablespaceMap returns the content of a backup's tablespace_map, which is empty if it has none.
+func (p probackup) tablespaceMap(ctx context.Context, archive, backup string) (string, error) {
+	out, err := p.shell(ctx, shortTimeout, `[ ! -e "$1" ] || cat "$1"`, p.path("backups", archive, backup, "database", "tablespace_map"))
+	return string(out), err
+}
+
+func (p probackup) restoreCommand(archive string, b Backup, tablespaceMap string) []string {
+	script := restoreScript(tablespaceMap, filepath.SplitList(b.external))
+	return append([]string{"/bin/sh", "-c", script, p.Program}, p.command("restore", archive, "-i", b.Label).Args...)
+}
