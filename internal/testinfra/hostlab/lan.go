@@ -65,8 +65,9 @@ func New(t *testing.T, n int) *LAN {
 	return lan
 }
 
-// again reruns the calling test in private network and IPC namespaces. DSS has only 64 keys for its
-// shared memory, and a dssserver destroys the memory of another test's server with the same key.
+// again reruns the calling test in private network, IPC and mount namespaces. DSS has only 64 keys for its
+// shared memory, and a dssserver destroys the memory of another test's server with the same key. A test that is
+// killed leaves no mounts behind.
 func again(t *testing.T) {
 	t.Helper()
 	for _, program := range []string{"ip", "nsenter"} {
@@ -88,7 +89,7 @@ func again(t *testing.T) {
 	})
 	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
 	cmd.Env = append(os.Environ(), inside+"=1")
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWIPC}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWIPC, Unshareflags: syscall.CLONE_NEWNS}
 	transcript := &longtest.Transcript{OnLine: func(line string) { fmt.Fprintln(t.Output(), line) }}
 	cmd.Stdout, cmd.Stderr = transcript, transcript
 	err := cmd.Run()
