@@ -89,6 +89,8 @@ type Group struct {
 	Majority bool      `json:"majority"`         // this node knows of a leader that has enough votes
 	Mode     RunMode   `json:"mode"`             // run mode of this node only
 	Index    uint64    `json:"index"`            // index of the last entry in this member's WAL
+	// Applied is the index of the last entry that the node has passed to its server, or 0 if unknown.
+	Applied uint64 `json:"applied,omitempty"`
 	// Alone is the number of votes to set for minority mode so that this node can run alone. It is
 	// 0 if the node has no vote, cannot be elected, or already holds a majority of the votes.
 	Alone int         `json:"alone,omitempty"`
@@ -148,6 +150,8 @@ type GroupStatus struct {
 	// Rebuilt is the ID of the [Minority] record that was in effect when the member's data was
 	// copied.
 	Rebuilt string `json:"rebuilt,omitempty"`
+	// CatchingUp is true until a started follower has applied the entries that the leader had then.
+	CatchingUp bool `json:"catchingUp,omitempty"`
 	// Fencer is the fencing level that the manager's Fencer guarantees.
 	Fencer FenceLevel `json:"fencer,omitempty"`
 }
@@ -266,6 +270,12 @@ type GroupMemory struct {
 	CopyAt  Instant `json:"copyAt,omitempty"`
 	Saw     string  `json:"saw,omitempty"`
 	SawAt   Instant `json:"sawAt,omitempty"`
+
+	// These fields track the progress of the running server: its last applied entry, when that
+	// last advanced, and the leader's last entry when the server began to follow.
+	Applied   uint64  `json:"applied,omitempty"`
+	AppliedAt Instant `json:"appliedAt,omitempty"`
+	Goal      uint64  `json:"goal,omitempty"`
 
 	// These fields track a membership change: its ID, when it was first seen, the time of the next
 	// attempt, and the log entry that a majority must have. They also show whether this manager

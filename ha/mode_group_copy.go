@@ -79,7 +79,7 @@ func (d groupArbiter) spareable(question string) bool {
 }
 
 // receivesNoWAL reports whether this member's server is in contact with its leader but has received no WAL
-// for RejoinAfter. Only a new copy of the data can fix that.
+// and applied no entry for RejoinAfter. Only a new copy of the data can fix that.
 func (d groupArbiter) receivesNoWAL() bool {
 	m, o := d.groupMemory, &d.in.View.Obs
 	if d.state == StateRebuilding {
@@ -90,7 +90,7 @@ func (d groupArbiter) receivesNoWAL() bool {
 	if !o.Answers || o.Recovering || !hasOtherLeader || d.stream.interruptedSince == 0 {
 		return false
 	}
-	return d.reached(max(d.stream.interruptedSince, d.stream.busyAt).Add(d.set.RejoinAfter)) &&
+	return d.reached(max(d.stream.interruptedSince, d.stream.busyAt, m.AppliedAt).Add(d.set.RejoinAfter)) &&
 		d.c.Regroup.question() == "" && !d.engine.mustNotStartServer() && d.job.primaryIsSteady()
 }
 

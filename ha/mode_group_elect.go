@@ -83,6 +83,7 @@ func (d groupArbiter) learn() {
 	if d.data.foreign() || d.in.View.Closing || !d.server.fresh() {
 		return
 	}
+	d.noteProgress()
 	switch d.state {
 	case StateStandby:
 		if !d.held() && (!d.deciding() || d.server.otherDatabase()) && d.hasCompleteData() {

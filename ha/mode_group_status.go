@@ -19,6 +19,7 @@ func (d groupArbiter) groupStatus() GroupStatus {
 	st.Rebuilt = d.groupMemory.Rebuilt
 	st.Fencer = d.in.Self.Fence
 	st.Saw = ""
+	st.CatchingUp = false
 	if d.server.fresh() && o.Answers && d.in.View.ObsBegan >= d.groupMemory.SawAt && !d.answersLater() {
 		st.Saw = d.groupMemory.Saw
 	}
@@ -29,6 +30,7 @@ func (d groupArbiter) groupStatus() GroupStatus {
 		st.Majority = g.Majority
 		st.Mode = g.Mode
 		st.Index = g.Index
+		st.CatchingUp = d.isCatchingUp(g)
 		if o.Answers { // otherwise g.Role is only the configured role
 			st.Role = g.Role
 		}

@@ -178,7 +178,8 @@ func (d groupArbiter) followsLeader(m *Member) bool {
 
 // caughtUp reports whether a rebuilt member has this member's WAL, except for what is in transit.
 func (d groupArbiter) caughtUp(m *Member) bool {
-	return d.followsLeader(m) && m.Status.LSN.Behind(d.in.View.Obs.LSN) <= maxHandOverLag && m.Status.Timeline >= d.in.View.Obs.Timeline
+	applies := d.followsLeader(m) && !m.Status.Group.CatchingUp // a new copy has the WAL before it has shown that it can add to it
+	return applies && m.Status.LSN.Behind(d.in.View.Obs.LSN) <= maxHandOverLag && m.Status.Timeline >= d.in.View.Obs.Timeline
 }
 
 // majorityHas reports whether this member forms a majority together with the rebuilt members that

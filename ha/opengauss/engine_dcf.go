@@ -195,7 +195,7 @@ var groupRoles = map[dcf.Role]ha.GroupRole{ // read-only
 func (mc *managedConfig) group(info *dcf.StreamInfo) *ha.Group {
 	// The library always reports that a passive node is not part of a majority.
 	g := &ha.Group{
-		Node: info.LocalNodeID, Role: groupRoles[info.Role], Term: ha.Term(info.Term), Index: info.Last,
+		Node: info.LocalNodeID, Role: groupRoles[info.Role], Term: ha.Term(info.Term), Index: info.Last, Applied: info.Applied,
 		Majority: info.Leader != nil && (info.InMajority || info.Role == dcf.RolePassive),
 	}
 	if info.RunMode == dcf.RunMinority {
