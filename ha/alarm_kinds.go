@@ -58,6 +58,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmDegraded, severity: SeverityWarning},
 	{code: AlarmConnectionsFull, severity: SeverityWarning},
 	{code: "memory-full", severity: SeverityWarning},
+	{code: "account-locked", severity: SeverityWarning},
 	{code: AlarmMinorityMode, severity: SeverityWarning},
 	{code: AlarmNoMainStandby, severity: SeverityWarning},
 	{code: AlarmSourceUnreachable, severity: SeverityWarning},

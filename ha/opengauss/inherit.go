@@ -72,7 +72,7 @@ func (mc *managedConfig) isBare(f *conf.File) bool {
 			continue
 		}
 		ownAudit := s.Name == auditParameter && gsdata.IsAuditDir(s.Value)
-		if s.Name != gsconf.NodeParameter && s.Name != pruneParameter && !ownAudit {
+		if s.Name != gsconf.NodeParameter && s.Name != pruneParameter && s.Name != connectParameter && !ownAudit {
 			return false
 		}
 	}

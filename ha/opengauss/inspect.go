@@ -79,6 +79,7 @@ func (mo *monitor) inspect(ctx context.Context, primary bool, end ha.LSN) (found
 	if primary {
 		mo.managed.assumed.overrides.refresh(ctx, mo.watch, mo.cfg.DCF)
 		mo.subscribed.refresh(ctx, mo.watch, mo.cfg.DCF)
+		found.Warnings = found.Warnings.With(alarmAccountLocked, mo.lockedAccount(ctx))
 		found.LongTransactions, _ = describeTransactions(ctx, mo.watch.probeQuery, ha.DefaultDrainTimeout) // only plans show them
 	}
 	if mo.other.managed.Load() {

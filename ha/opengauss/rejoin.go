@@ -128,7 +128,7 @@ func (rj *rejoiner) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error 
 	case fits == unknownFit && spec.Copy && rj.control.isKnownSystem(ctx):
 		return rj.copier.copy(ctx, spec, fmt.Errorf("a copy was requested, but the upstream is not sending WAL: %s, %s", s.State, s.Detail))
 	case fits == unknownFit:
-		return fmt.Errorf("upstream %s at %s is not sending WAL: %s, %s", up.Member, up.Address, s.State, s.Detail)
+		return rj.notSending(up, s)
 	case spec.Copy:
 		return rj.copier.copy(ctx, spec, errors.New("a copy was requested"))
 	case fits == fit:
@@ -177,7 +177,7 @@ func (rj *rejoiner) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) erro
 	case fits == fit:
 		return nil
 	case fits == unknownFit:
-		return fmt.Errorf("upstream %s at %s is not sending WAL: %s, %s", spec.Upstream.Member, spec.Upstream.Address, s.State, s.Detail)
+		return rj.notSending(spec.Upstream, s)
 	case s.Detail.Rebuild() != RebuildSystemID: // the database is the upstream's after all
 		return rj.copier.copyUnless(ctx, spec, errors.New(string(s.Detail)))
 	case spec.NoCopy:

@@ -72,6 +72,9 @@ func (mc *managedConfig) settings(d duty) (map[string]string, error) {
 		"port": strconv.Itoa(mc.cfg.Port), "listen_addresses": mc.cfg.Listen, "unix_socket_directory": mc.cfg.RunDir,
 		"application_name": mc.applicationName(d.upstream), "hot_standby": "on", "wal_receiver_timeout": silence(d.upstream),
 	})
+	if _, given := s[connectParameter]; !given && d.upstream.Patience > 0 {
+		s[connectParameter] = connectTimeout(d.upstream.Patience)
+	}
 	if !mc.cfg.DCF {
 		s["synchronous_standby_names"] = d.sync
 		s["most_available_sync"] = "off"
@@ -104,6 +107,15 @@ func silence(up ha.Upstream) string {
 		d = max(up.Patience, least)
 	}
 	return strconv.FormatInt(d.Milliseconds(), 10) + "ms"
+}
+
+const connectParameter = "wal_receiver_connect_timeout"
+
+// connectTimeout returns the value of connectParameter, in seconds. An upstream may take as long for a login as it may
+// be silent. The timeout is no longer, because a promotion waits for a receiver that is connecting.
+func connectTimeout(patience time.Duration) string {
+	const least = 2 // the server's default
+	return strconv.Itoa(max(int((patience+time.Second-1)/time.Second), least))
 }
 
 // channels returns the values of replconninfo1 to 8: one per peer, ordered by name, then one for an

@@ -157,7 +157,7 @@ func (e *Engine) FindSource(ctx context.Context, addresses []string) ([]ha.Peer,
 	return append(peers, cascades...), nil
 }
 
-// askSource queries the role of a server of another cluster.
+// askSource queries the role of another server, in this cluster or another.
 func (pc *peerClient) askSource(ctx context.Context, address string) (ha.Peer, ha.Role, error) {
 	up := ha.Upstream{Address: address}
 	cfg, err := pc.peerConfig(up)
@@ -169,7 +169,11 @@ func (pc *peerClient) askSource(ctx context.Context, address string) (ha.Peer, h
 	defer c.Close()
 	s, err := c.State(ctx)
 	pc.noteRefusal(up, cfg, err)
-	if refusesSession(err) && pc.refused.isNews(address) {
+	if refusesSession(err) && pc.cfg.memberAt(address) != "" {
+		if pc.refused.isNews(address) {
+			pc.log.Warn("another member's server rejects the login", zap.String("address", address), zap.Error(err))
+		}
+	} else if refusesSession(err) && pc.refused.isNews(address) {
 		text := "a server of the other cluster rejects the login: " +
 			"that cluster's members must list this cluster's addresses in replication.otherCluster and use the same user and password"
 		if cfg.Password == "" {

@@ -64,6 +64,7 @@ var alarms = map[string]string{ // read-only
 	"no-database":            "the cluster has no database, and this member may not create one",
 	"no-failover-candidate":  "no member could take over from the primary",
 	"no-main-standby":        "the standby cluster has no main standby",
+	"account-locked":         "its server has locked the account of the managers",
 	"memory-full":            "its server has reached its memory limit",
 	"no-new-connections":     "its server accepts no new connections",
 	"no-primary":             "writes are blocked: there is no primary",

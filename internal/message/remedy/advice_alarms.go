@@ -76,6 +76,12 @@ var alarmAdvice = append([]advice{ // read-only
 			"`pg_terminate_session(pid, sessionid)`. If the load is normal, raise `max_process_memory`.",
 	},
 	{
+		code:     "account-locked",
+		messages: []string{"the account … is locked, so no member can be rewound or copied"},
+		do: "Find the client with the wrong password: `SELECT time, client_conninfo FROM pg_query_audit(now() - interval '1 day', now()) " +
+			"WHERE type = 'login_failed'`. Then run `ALTER USER gausskit ACCOUNT UNLOCK` on the primary, with the account that the alarm names.",
+	},
+	{
 		code:     "no-failover-candidate",
 		messages: []string{"no member could take over from m1: …"},
 		do: "For at least one member, fix the reason why it cannot take over. If the store would lose its majority, start the voter that " +
