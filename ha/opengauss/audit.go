@@ -44,7 +44,7 @@ func (mc *managedConfig) secureAudit(ctx context.Context, when auditMove) {
 // a trail that the user has placed elsewhere.
 func (mc *managedConfig) moveAudit(ctx context.Context, when auditMove) error {
 	c, _ := mc.conf.Load() // the server reports an invalid file
-	if c == nil || mc.shared != nil {
+	if c == nil {
 		return nil
 	}
 	s, set := c.Get(auditParameter)
@@ -71,7 +71,7 @@ func isLink(path string) bool {
 
 // placeAudit moves the files, given the current value of audit_directory, and returns its new value.
 func (mc *managedConfig) placeAudit(value string, when auditMove) (string, error) {
-	state, err := mc.dir.State()
+	state, err := mc.dataState()
 	if err != nil {
 		return "", err
 	}

@@ -8,7 +8,6 @@ package opengauss_test
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
@@ -59,7 +58,7 @@ func TestAuditTrailStaysWithItsMember(t *testing.T) {
 			t.Errorf("after %+v, the data directory has the source's audit files %v", spec, copied)
 		}
 	}
-	if kept, _ := filepath.Glob(old.cfg.DataDir + ".run/replaced-logs-*/" + logs[0].Name()); len(kept) != 1 {
-		t.Errorf("the log %s is kept as %v, want once", logs[0].Name(), kept)
+	if _, err := os.Stat(old.path("logs/" + logs[0].Name())); err != nil {
+		t.Errorf("the member's log is gone: %v", err)
 	}
 }

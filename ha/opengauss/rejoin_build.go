@@ -145,7 +145,7 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 	if err := co.managed.moveAudit(ctx, auditBeforeBuild); err != nil {
 		return err
 	}
-	if err := co.setLogsAside(full); err != nil {
+	if err := co.dir.KeepEntries(co.fileSettings(), full); err != nil {
 		return err
 	}
 	if err := co.dir.AboutToServe(); err != nil {
@@ -206,6 +206,9 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 // finishData calls Config.AfterCopy, and updates the records about data that has been copied or rewound.
 func (co *copier) finishData(ctx context.Context, up ha.Upstream, op datacheck.Operation, method string) error {
 	if err := co.dir.RemoveCopiedAudit(); err != nil {
+		return err
+	}
+	if err := co.putBack(true); err != nil {
 		return err
 	}
 	if co.cfg.AfterCopy != nil {
@@ -286,4 +289,20 @@ func (co *copier) prepareBuild(ctx context.Context, up ha.Upstream) error {
 	}
 	_, err := co.managed.configure(ctx, duty{upstream: up, sync: guardNames, only: true})
 	return err
+}
+
+// fileSettings returns the settings in postgresql.conf. A member without a valid file has none.
+func (in *instance) fileSettings() map[string]string {
+	if c, _ := in.conf.Load(); c != nil {
+		return c.Effective()
+	}
+	return nil
+}
+
+// putBack returns this host's files to the data directory, after a build or after a failure to begin one.
+func (in *instance) putBack(built bool) error {
+	if err := in.dir.PutBack(in.fileSettings(), built, "replaced-files-"+timeSuffix()); err != nil {
+		return fmt.Errorf("cannot return this host's files to the data directory: %w", err)
+	}
+	return nil
 }

@@ -119,7 +119,9 @@ func (iz *initializer) discardInterruptedInit(ctx context.Context) error {
 func (mc *managedConfig) isolatedValues(parameters map[string]string) (map[string]string, error) {
 	id, err := restore.ReadID(mc.cfg.DataDir)
 	if mc.shared != nil {
-		return mc.shared.values(id.Isolate(parameters)), err
+		values := mc.shared.values(id.Isolate(parameters))
+		mc.ownAuditValue(values)
+		return values, err
 	}
 	values := ownValues(id.Isolate(parameters))
 	mc.ownAuditValue(values)

@@ -5,8 +5,8 @@ package opengauss
 
 import (
 	"cmp"
-	"fmt"
-	"strings"
+	"os"
+	"path/filepath"
 	"time"
 
 	"go.uber.org/zap"
@@ -17,21 +17,31 @@ import (
 
 // By default the server never deletes a log, and its logs share the volume with the data.
 const (
-	maxCollectorSize = 1 << 30  // of all files in log_directory
-	maxOutputSize    = 64 << 20 // of server.log, which gets everything if logging_collector is off
+	maxCollectorSize = 1 << 30   // of all files in log_directory
+	maxSideLogSize   = 256 << 20 // of each of the sideLogs
+	maxOutputSize    = 64 << 20  // of server.log, which gets everything if logging_collector is off
 )
+
+// sideLogs are the directories of the server's other logs, which have a directory for each node name (syslogger.h).
+var sideLogs = [...]string{"gs_profile", "sql_monitor", "asp_data", "pg_perf"} // read-only
 
 // logLimiter limits the size of the server's logs. Only the inspection uses it.
 type logLimiter struct{ checked time.Time }
 
 // limit acts at most once a minute. It leaves a log_directory for which the user has chosen a place or a limit.
 func (l *logLimiter) limit(in *instance) {
-	if time.Since(l.checked) < time.Minute || in.conf.IsUnmanaged() {
+	if time.Since(l.checked) < time.Minute || !in.hasRunServer() {
 		return
 	}
 	l.checked = time.Now()
 	if err := engine.RotateLog(in.dir.RunPath(logName), maxOutputSize); err != nil {
 		in.log.Warn("cannot rotate the server's log", zap.String("file", in.dir.RunPath(logName)), zap.Error(err))
+	}
+	for _, name := range sideLogs {
+		nodes, _ := os.ReadDir(in.dir.Path(name)) // the server creates the directory when it needs it
+		for _, node := range nodes {
+			pruneLogs(in, filepath.Join(in.dir.Path(name), node.Name()), maxSideLogSize)
+		}
 	}
 	c, err := in.conf.Load()
 	if err != nil {
@@ -39,34 +49,32 @@ func (l *logLimiter) limit(in *instance) {
 	}
 	settings := c.Effective()
 	dir, inside := in.dir.Locate(cmp.Or(settings["log_directory"], gsdata.DefaultLogDir))
-	if _, limited := settings["log_max_size"]; limited || !inside || in.dir.LinkedElsewhere(dir) != "" {
+	if _, limited := settings["log_max_size"]; limited || !inside {
 		return
 	}
-	deleted, err := in.dir.PruneLogs(dir, maxCollectorSize)
+	pruneLogs(in, dir, maxCollectorSize)
+}
+
+// hasRunServer reports whether an engine, and not only another tool, has started this member's server.
+func (in *instance) hasRunServer() bool {
+	if in.shared == nil {
+		return !in.conf.IsUnmanaged()
+	}
+	found, _ := engine.Exists(in.dir.RunPath(logName)) // in doubt, the files stay as they are
+	return found
+}
+
+// pruneLogs deletes the oldest logs in a directory, unless it is a link to another place.
+func pruneLogs(in *instance, dir string, limit int64) {
+	if in.dir.LinkedElsewhere(dir) != "" {
+		return
+	}
+	deleted, err := in.dir.PruneLogs(dir, limit)
 	if len(deleted) > 0 {
-		in.log.Info("deleted the server's oldest logs, because they exceeded 1 GiB", zap.String("directory", dir), zap.Strings("files", deleted))
+		in.log.Info("deleted the server's oldest logs, because they exceeded the limit",
+			zap.String("directory", dir), zap.Int64("limitMiB", limit>>20), zap.Strings("files", deleted))
 	}
 	if err != nil {
 		in.log.Warn("cannot delete the server's oldest logs", zap.Error(err))
 	}
-}
-
-// setLogsAside moves the logs that a build would destroy out of the data directory. A full build leaves only pg_log
-// (pg_build.cpp: DeleteSubDataDir), and a rewind only a log_directory that is a plain name (fetch.cpp: recurse_dir).
-func (in *instance) setLogsAside(full bool) error {
-	c, _ := in.conf.Load() // a member without the file has no logs
-	if c == nil {
-		return nil
-	}
-	value := cmp.Or(c.Effective()["log_directory"], gsdata.DefaultLogDir)
-	dir, inside := in.dir.Locate(value)
-	survives := value == gsdata.DefaultLogDir || (!full && !strings.Contains(value, "/"))
-	if survives || !inside || in.dir.LinkedElsewhere(dir) != "" {
-		return nil
-	}
-	to := in.dir.Lasting("replaced-logs-" + timeSuffix())
-	if err := in.moveRecords(dir, to, true, "set aside the server's logs, which the build would delete"); err != nil {
-		return fmt.Errorf("cannot move the server's logs out of the data directory: %w", err)
-	}
-	return nil
 }

@@ -32,7 +32,7 @@ import (
 // respool plans their creation.
 type SharedConfig struct {
 	// Config describes the database instance. Peers, DCF and InitOptions are not used. The engine changes
-	// postgresql.conf and pg_hba.conf only for Parameters, Listen, Access and OtherCluster. The server's Unix socket is created in RunDir
+	// postgresql.conf and pg_hba.conf only for Parameters, Listen, Access, OtherCluster and audit_directory. The server's Unix socket is created in RunDir
 	// unless that file sets another directory.
 	Config Config
 	// DSS runs dsscmd for the member's dssserver; Path and Home are required. dssserver must be in
@@ -147,11 +147,9 @@ func (e *SharedEngine) dssPID() (int, error) {
 }
 
 // Observe queries the database, and checks whether this host is registered at the storage.
-func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
+func (e *SharedEngine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, observeLimit)
 	defer cancel()
-	var o ha.Observation
-	var err error
 	if o.Data, err = e.db.dataState(); err != nil {
 		return o, e.db.failed("observe", err)
 	}
@@ -176,6 +174,7 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	}
 	o.Running = srv.Runs() && storage != 0
 	e.db.crashes.Report(&o) // starts are not delayed, because a server also exits when another member's failure ends its reform
+	defer e.db.monitor.memory.report(srv.PID, &o)
 	note("cannot identify the database on the storage", e.observeStorage(&o))
 	if !e.cfg.Unfenced {
 		r, err := e.dsscmd().Registration(ctx, e.cfg.Instance)
@@ -193,6 +192,8 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 			e.addInspection(srv.PID, &o)
 			e.observeRestart(ctx, srv.PID, &o)
 			e.addRecoveryTime(ctx, srv.PID, &o)
+		} else if lacksMemory(err) {
+			e.observeWithoutMemory(srv.PID, &o)
 		} else if answered, _ := e.db.seen.phase(srv.PID); !answered {
 			err = fmt.Errorf("%w%s", err, e.db.startFailure())
 		}
@@ -208,7 +209,17 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	return o, nil
 }
 
-// addInspection adds the use of connections, the WAL that slots retain, the version and the state of the catalogs.
+// observeWithoutMemory repeats the last known role of a server that lacks the memory to report it.
+func (e *SharedEngine) observeWithoutMemory(pid int, o *ha.Observation) {
+	e.db.monitor.memory.note(pid)
+	if last := (ha.Observation{}); e.db.seen.recall(pid, &last) {
+		o.Role = last.Role
+		o.Writable, o.Streaming = last.Writable, last.Streaming
+		o.Repeated = true
+	}
+}
+
+// addInspection adds the use of connections and memory, the WAL that slots retain, the version and the state of the catalogs.
 // It skips a server in a reform, whose queries block.
 func (e *SharedEngine) addInspection(pid int, o *ha.Observation) {
 	if !o.Writable && !o.Streaming {
@@ -217,6 +228,8 @@ func (e *SharedEngine) addInspection(pid int, o *ha.Observation) {
 	o.ServerProduct = productName
 	primary := o.Writable
 	e.db.monitor.inspector.Apply(pid, o, e.db.inBackground, func(ctx context.Context) (found engine.Inspection, err error) {
+		e.db.monitor.logs.limit(&e.db.instance)
+		e.db.monitor.memory.inspect(ctx, pid, e.db.watch)
 		e.db.watch.countSessions(ctx, &found)
 		if primary {
 			e.db.watch.measureSharedSlots(ctx, &found)

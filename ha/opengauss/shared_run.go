@@ -64,6 +64,7 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 	if err := e.writeSettings(ctx); err != nil {
 		return err
 	}
+	e.db.managed.secureAudit(ctx, auditAtStart)
 	mode, err := e.setRunMode(following)
 	if err != nil {
 		return err
@@ -218,7 +219,13 @@ func (e *SharedEngine) Stop(ctx context.Context, how ha.StopMode) error {
 		return e.db.failed("stop", uncertain(err))
 	}
 	defer leave()
-	return e.db.failed("stop", e.stop(ctx, how))
+	if err := e.stop(ctx, how); err != nil {
+		return e.db.failed("stop", err)
+	}
+	if e.db.hasRunServer() {
+		e.db.managed.secureAudit(ctx, auditAtStop)
+	}
+	return nil
 }
 
 func (e *SharedEngine) stop(ctx context.Context, how ha.StopMode) error {

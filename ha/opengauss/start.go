@@ -277,6 +277,9 @@ func (mc *managedConfig) prepare(ctx context.Context, d duty, mode ha.StartMode)
 	if err := mc.dir.RememberUpstream(d.upstream); err != nil {
 		return err
 	}
+	if err := mc.putBack(false); err != nil {
+		return err
+	}
 	d.starts = true
 	if _, err := mc.configure(ctx, d); err != nil {
 		return err

@@ -22,7 +22,7 @@ func (d *Dir) PruneLogs(dir string, limit int64) (deleted []string, err error) {
 		var total int64
 		for _, entry := range entries {
 			info, err := entry.Info()
-			if err == nil && info.Mode().IsRegular() && slices.Contains([]string{".log", ".csv"}, filepath.Ext(entry.Name())) {
+			if err == nil && info.Mode().IsRegular() && slices.Contains([]string{".log", ".csv", ".prf"}, filepath.Ext(entry.Name())) {
 				files = append(files, info)
 				total += info.Size()
 			}

@@ -106,17 +106,7 @@ func (d *Dir) MoveRecords(from, to string, mayCopy bool) error {
 }
 
 func moveByCopy(from, to string) error {
-	part := filepath.Join(filepath.Dir(to), auditName+".part")
-	if err := os.RemoveAll(part); err != nil {
-		return err
-	}
-	if err := copyRecords(from, part); err != nil {
-		return errors.Join(err, os.RemoveAll(part))
-	}
-	if err := os.Rename(part, to); err != nil {
-		return err
-	}
-	if err := atomicfile.SyncDir(filepath.Dir(to)); err != nil {
+	if err := copyEntry(from, to); err != nil {
 		return err
 	}
 	return emptyDir(from)
@@ -132,6 +122,12 @@ func copyRecords(from, to string) error {
 			return os.Mkdir(target, 0o700)
 		case info.Mode().IsRegular():
 			return copyRecord(path, target, info)
+		case info.Mode()&fs.ModeSymlink != 0:
+			link, err := os.Readlink(path)
+			if err != nil {
+				return err
+			}
+			return os.Symlink(link, target)
 		}
 		return fmt.Errorf("cannot copy %s: not a regular file", path)
 	})
