@@ -53,7 +53,7 @@ func (k *checker) disk() {
 	k.add(err != nil, "disk.readOnly", "%v", err)
 }
 
-func (c *Config) diskMonitor() *diskspace.Monitor {
+func (c *Config) diskMonitor() *diskMonitor {
 	var dirs diskspace.Directories
 	if !c.Witness {
 		dirs.Data, dirs.Run = c.DataDir, c.runDir()
@@ -61,13 +61,13 @@ func (c *Config) diskMonitor() *diskspace.Monitor {
 	if c.UsesEmbeddedStore() {
 		dirs.Store = c.storeDir()
 	}
-	return diskspace.NewMonitor(c.Cluster, string(c.Name), dirs)
+	return newDiskMonitor(c.Cluster, string(c.Name), dirs)
 }
 
 // diskWatch keeps the alarms about free space current.
 type diskWatch struct {
 	config func() *Config
-	disks  *diskspace.Monitor
+	disks  *diskMonitor
 	guard  readOnlyGuard
 	node   localNode
 
@@ -88,7 +88,7 @@ func (w *diskWatch) update(ctx context.Context, volumes []diskspace.Volume) {
 
 // logDiskAlarms logs the alarms about free space until ctx is done. A witness has no status to show
 // them in.
-func logDiskAlarms(ctx context.Context, disks *diskspace.Monitor, limits Disk, log *zap.Logger) {
+func logDiskAlarms(ctx context.Context, disks *diskMonitor, limits Disk, log *zap.Logger) {
 	var alarms diskspace.Alarms
 	logChange := func(code ha.AlarmCode, was, is string) {
 		switch {

@@ -21,7 +21,6 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/backup/inplace"
 	"github.com/gausskit/gausskit/internal/backup/setaside"
-	"github.com/gausskit/gausskit/internal/host/diskspace"
 )
 
 // Member is a running member.
@@ -66,7 +65,7 @@ type Member struct {
 	files       map[string]fileState // as of the last reload
 	address     string               // the manager's URL, as published to the other members
 	partner     *sites               // nil without a partner
-	disks       *diskspace.Monitor
+	disks       *diskMonitor
 	clocks      *clocks.Watch
 }
 

@@ -24,7 +24,6 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi/page"
 	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/ha/metrics"
-	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -49,7 +48,7 @@ type site struct {
 	// partner holds the status of this cluster and of its partner cluster at the other site. It is
 	// nil if no partner is configured.
 	partner *sites
-	disks   *diskspace.Monitor
+	disks   *diskMonitor
 	clocks  *clocks.Watch   // nil outside a Member
 	store   control.Process // nil with an external etcd
 

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package diskspace
+package member
 
 import (
 	"context"
@@ -12,20 +12,21 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
-// Monitor measures a member's volumes periodically, and exports the latest values as metrics.
-type Monitor struct {
-	dirs       Directories
+// diskMonitor measures a member's volumes periodically, and exports the latest values as metrics.
+type diskMonitor struct {
+	dirs       diskspace.Directories
 	free, size *prometheus.Desc
-	latest     atomic.Pointer[[]Volume]
+	latest     atomic.Pointer[[]diskspace.Volume]
 }
 
-// NewMonitor returns a monitor whose metrics have the labels of the given member.
-func NewMonitor(cluster, member string, dirs Directories) *Monitor {
+// newDiskMonitor returns a monitor whose metrics have the labels of the given member.
+func newDiskMonitor(cluster, member string, dirs diskspace.Directories) *diskMonitor {
 	names, labels := []string{"volume", "path"}, prometheus.Labels{"cluster": cluster, "member": member}
-	return &Monitor{
+	return &diskMonitor{
 		dirs: dirs,
 		free: prometheus.NewDesc("gausskit_disk_free_bytes", "Free space on the file system that holds a directory of the member.", names, labels),
 		size: prometheus.NewDesc("gausskit_disk_size_bytes", "Used plus free space on the file system that holds a directory of the member.", names, labels),
@@ -33,9 +34,9 @@ func NewMonitor(cluster, member string, dirs Directories) *Monitor {
 }
 
 // Run calls measured after each measurement, until ctx is done.
-func (m *Monitor) Run(ctx context.Context, interval time.Duration, measured func([]Volume)) {
+func (m *diskMonitor) Run(ctx context.Context, interval time.Duration, measured func([]diskspace.Volume)) {
 	for {
-		done := make(chan []Volume, 1)
+		done := make(chan []diskspace.Volume, 1)
 		go func() { done <- m.dirs.Measure() }() // not waited for: a call into a dead disk may never return
 		select {
 		case volumes := <-done:
@@ -51,13 +52,13 @@ func (m *Monitor) Run(ctx context.Context, interval time.Duration, measured func
 }
 
 // Describe implements [prometheus.Collector].
-func (m *Monitor) Describe(out chan<- *prometheus.Desc) {
+func (m *diskMonitor) Describe(out chan<- *prometheus.Desc) {
 	out <- m.free
 	out <- m.size
 }
 
 // Collect implements [prometheus.Collector].
-func (m *Monitor) Collect(out chan<- prometheus.Metric) {
+func (m *diskMonitor) Collect(out chan<- prometheus.Metric) {
 	latest := m.latest.Load()
 	if latest == nil {
 		return
