@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/user"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -19,7 +18,6 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
-	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
 	"github.com/gausskit/gausskit/sdr/omsite"
@@ -112,31 +110,6 @@ func sitesTimeout(local sdr.Site) time.Duration {
 	return readTimeout
 }
 
-// sshHosts is an executor that runs programs over ssh.
-type sshHosts struct {
-	ports   map[string]uint16 // by host, from the cluster's XML file
-	sockets string            // see toolSites.sockets
-}
-
-// Run implements [plan.Executor].
-func (h sshHosts) Run(ctx context.Context, host string, c plan.Command) (plan.Result, error) {
-	return plan.SSH{Options: h.options(host), Extend: []string{"PATH", "LD_LIBRARY_PATH", "PYTHONPATH"}}.Run(ctx, host, c)
-}
-
-// options returns the options of ssh for a host. A task runs hundreds of short programs on each host
-// while writes are blocked, so they share one connection. ssh closes it after 10 idle seconds.
-func (h sshHosts) options(host string) (options []string) {
-	if port := h.ports[host]; port != 0 {
-		options = []string{"-p", strconv.Itoa(int(port))}
-	}
-	// ssh adds 58 bytes to the directory, and fails if the result is too long for a socket.
-	const longest = 44
-	if h.sockets == "" || len(h.sockets) > longest || strings.ContainsAny(h.sockets, " \t%$\"'") {
-		return options
-	}
-	return append(options, "-o", "ControlMaster=auto", "-o", "ControlPersist=10", "-o", "ControlPath="+h.sockets+"/%C")
-}
-
 // systemUser returns the operating system user that runs this command. ssh logs in as the same
 // user.
 func (p *sdrCommands) systemUser() string {
@@ -183,18 +156,11 @@ func installation(file string) (x gssdr.Installation, err error) {
 }
 
 func (p *sdrCommands) toolConfig(x gssdr.Installation, partner string, login func() (gssdr.Login, error)) omsite.Config {
-	c := omsite.Config{
-		Name: x.Name, Port: int(x.Port), HasCM: x.HasCM, Storage: p.sites.storage, Partner: partner, Exec: p.exec,
-		Env:   x.Env(p.systemUser()),
-		Login: func(context.Context) (gssdr.Login, error) { return login() },
-	}
-	ports := map[string]uint16{}
-	if c.Exec == nil {
-		c.Exec, c.Parallel = sshHosts{ports, p.sites.sockets}, len(x.Servers)
-	}
-	for _, s := range x.Servers {
-		ports[s.SSHIP.String()] = s.SSHPort
-		c.Nodes = append(c.Nodes, omsite.Node{Name: s.Name, Host: s.SSHIP.String(), Cascade: s.Cascade, Address: s.DataIP.String(), IP: s.IP.String(), Dir: s.Dir})
+	c := omsite.ConfigOf(x, omsite.InstallationOptions{User: p.systemUser(), SocketDir: p.sites.sockets})
+	c.Storage, c.Partner = p.sites.storage, partner
+	c.Login = func(context.Context) (gssdr.Login, error) { return login() }
+	if p.exec != nil {
+		c.Exec, c.Parallel = p.exec, 0
 	}
 	return c
 }

@@ -14,6 +14,7 @@
 //	})
 //	task, err := sdr.Start(north, south)
 //
+// [ConfigOf] builds the configuration from the XML file with which OM installed the cluster.
 // For tests, package [github.com/gausskit/gausskit/sdr/omsite/omsitetest] simulates two sites.
 //
 // # How steps are verified

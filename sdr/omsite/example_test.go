@@ -6,9 +6,11 @@ package omsite_test
 import (
 	"fmt"
 	"log"
+	"os"
 
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
+	"github.com/gausskit/gausskit/sdr/gssdr"
 	"github.com/gausskit/gausskit/sdr/omsite"
 )
 
@@ -50,4 +52,28 @@ func Example() {
 	// north: standbys
 	// south: settle
 	// north: settle
+}
+
+// This example builds a site from the XML file with which OM installed the cluster.
+func ExampleConfigOf() {
+	text, err := os.ReadFile("../gssdr/testdata/installation.xml")
+	if err != nil {
+		log.Fatal(err)
+	}
+	installation, err := gssdr.ParseInstallation("installation.xml", text)
+	if err != nil {
+		log.Fatal(err)
+	}
+	config := omsite.ConfigOf(installation, omsite.InstallationOptions{User: "omm"})
+	config.Partner = "south"
+	site, err := omsite.New(config)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, n := range config.Nodes {
+		fmt.Println(site.Name(), n.Name, n.Host, n.Address, n.Dir)
+	}
+	// Output:
+	// north dn_6001 192.168.0.1 10.9.0.1 /data/dn
+	// north dn_6002 192.168.0.2 192.168.0.2 /data/dn
 }
