@@ -128,6 +128,41 @@ func TestInitAdoptsAnInstallation(t *testing.T) {
 	}
 }
 
+func TestInitKeepsZonesOrWarns(t *testing.T) {
+	dir := inOpenGaussDir(t)
+	for i, tt := range []struct {
+		list, more, says string
+		spread           bool
+	}{
+		{"ANY 1(dn_6003)", "", "durability.spread keeps commits in two zones", true},
+		{"ANY 1(dn_6002)", "", "dn_6003 can also confirm commits", false},
+		{"ANY 1(dn_6002),ANY 1(dn_6003)", "", "any 2 of these standbys", false},
+		{"ANY 1(*)", "synchronous_commit = remote_apply", "SET synchronous_commit = remote_apply", false},
+	} {
+		installServer(t, dir, 1, "synchronous_standby_names = '"+tt.list+"'\n"+tt.more)
+		text := strings.ReplaceAll(installationXML, "DIR", dir)
+		for host, zone := range map[string]string{"a": "AZ1", "b": "AZ1", "c": "AZ2", "d": "AZ2"} {
+			text = strings.Replace(text, `value="`+host+`"/>`, `value="`+host+`"/><PARAM name="azName" value="`+zone+`"/>`, 1)
+		}
+		testkit.Must(t, os.WriteFile("cluster.xml", []byte(text), 0o600))
+		file := fmt.Sprint(i, ".yaml")
+		withoutStore(t, "init --adopt cluster.xml --name dn_6001 -c "+file, exitDone, tt.says)
+		if c, err := member.Load(file); err != nil || c.Tags.Zone != "AZ1" || c.Settings.Durability.Spread != tt.spread {
+			t.Errorf("with %s: zone %q, durability %+v, %v; want AZ1, and spread %t", tt.list, c.Tags.Zone, c.Settings.Durability, err, tt.spread)
+		}
+	}
+}
+
+func TestListenMustIncludeTheAddress(t *testing.T) {
+	const file = "cluster: orders\nname: m1\naddress: 127.0.0.2:5432\ndataDir: /data\nstore: {endpoints: ['127.0.0.1:2379']}\nreplication: {password: {env: PW}}\n"
+	for listen, want := range map[string]int{"127.0.0.3": 1, "localhost": 1, "localhost, 127.0.0.2": 0, "*": 0, "0.0.0.0": 0, "db1": 0} {
+		c, err := member.Parse("m.yaml", []byte(file+"server: {listen: '"+listen+"'}\n"))
+		if got := c.HostWarnings(); err != nil || len(got) != want {
+			t.Errorf("listen %q: warnings %v, %v; want %d", listen, got, err, want)
+		}
+	}
+}
+
 func TestInitRefusesAnOutdatedInstallation(t *testing.T) {
 	dir := inOpenGaussDir(t)
 	for _, tt := range []struct{ lines, arguments, want string }{
@@ -135,6 +170,7 @@ func TestInitRefusesAnOutdatedInstallation(t *testing.T) {
 		{"application_name = 'dn_6007'", "", "add the argument dn_6007=127.0.0.1"},
 		{"replconninfo3 = ''", "", "replication channels to [127.0.0.2 127.0.0.3], but"},
 		{"enable_dcf = on", "", "DCF group"},
+		{"listen_addresses = '127.0.1.1'", "", `"listen_addresses='127.0.1.1,127.0.0.1'"`},
 		{"", "--data-dir moved", "pass --data-dir"},
 		{"", "--tls", "after the take-over"},
 		{"", "m9=127.0.0.9", "backIp1"},

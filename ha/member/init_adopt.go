@@ -63,7 +63,12 @@ func (o *InitOptions) readInstallation() (x gssdr.Installation, err error) {
 func (f *initFile) planAdoption(x gssdr.Installation) error {
 	own := x.Servers[slices.Index(f.peers, f.self)]
 	f.DataDir = cmp.Or(f.DataDir, own.Dir)
-	f.cascade = own.Cascade
+	if own.Cascade {
+		f.tags = append(f.tags, "cascade: true")
+	}
+	if own.Zone != "" {
+		f.tags = append(f.tags, "zone: "+scalars(own.Zone))
+	}
 	path := filepath.Join(f.DataDir, "postgresql.conf")
 	config, err := conf.Load(path)
 	if err != nil {
@@ -75,8 +80,7 @@ func (f *initFile) planAdoption(x gssdr.Installation) error {
 	}
 	f.listen = settings["listen_addresses"]
 	f.parameters = keptParameters(settings)
-	voters := len(slices.DeleteFunc(slices.Clone(x.Servers), func(s gssdr.Server) bool { return s.Cascade }))
-	if f.settings, err = keptDurability(settings, voters, f.degradeComment()); err != nil {
+	if err := f.keepDurability(settings, x.Servers); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	return nil
@@ -92,6 +96,10 @@ func (f *initFile) compareWithServer(settings conf.Settings) error {
 	}
 	if name := settings["application_name"]; name != "" && !strings.EqualFold(name, f.self.Name) {
 		return fmt.Errorf("the server has the application_name %s, not %s; add the argument %[1]s=%[3]s on all hosts", name, f.self.Name, f.self.Host)
+	}
+	if listen := settings["listen_addresses"]; omitsAddress(listen, f.self.Host) {
+		return fmt.Errorf("the server accepts clients only on %s, as with dataListenIp1, but the managers also connect to its replication address %s; "+
+			"on each server, add that address, here with: gs_guc reload -D %s -c \"listen_addresses='%[1]s,%[2]s'\"", listen, f.self.Host, f.DataDir)
 	}
 	var listed, connected []string
 	for _, p := range f.peers {
@@ -129,34 +137,4 @@ func keptParameters(settings conf.Settings) (lines []string) {
 		}
 	}
 	return lines
-}
-
-// degradeComment compares durability.degrade with most_available_sync, which needs no store.
-func (f *initFile) degradeComment() string {
-	if f.hasTwoVoters() && !f.Fence.enabled() {
-		return "unlike most_available_sync, degrade needs a witness or fence devices to survive the loss of the standby's host"
-	}
-	return "degrade replaces most_available_sync while the store is available"
-}
-
-// keptDurability returns the setting with which commits wait for as many standbys as they do now. Voters is
-// the number of servers that are not cascade standbys.
-func keptDurability(settings conf.Settings, voters int, degradeComment string) ([]string, error) {
-	names := settings["synchronous_standby_names"]
-	if _, err := guc.StandbyGroups(names); err != nil {
-		return nil, fmt.Errorf("synchronous_standby_names: %w", err)
-	}
-	k := guc.AwaitedStandbys(names)
-	mode := strings.ToLower(settings["synchronous_commit"])
-	waits, isBool := guc.Bool(mode)
-	continuesAlone, _ := guc.Bool(settings["most_available_sync"])
-	switch {
-	case k == 0 || mode == "local" || (isBool && !waits):
-		return nil, nil
-	case continuesAlone:
-		return []string{fmt.Sprintf("durability: {k: %d, degrade: 5s}    # %s", k, degradeComment)}, nil
-	case voters >= 3:
-		return []string{fmt.Sprintf("durability: {k: %d, quorum: true}", k)}, nil
-	}
-	return []string{fmt.Sprintf("durability: {k: %d}", k)}, nil
 }

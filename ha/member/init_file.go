@@ -22,12 +22,12 @@ type initFile struct {
 	self    control.Peer
 	secrets *secretsDir
 	listen  string // server.listen; optional
-	cascade bool
 
 	httpListen string          // optional
 	pool       *poolsetup.Pool // nil without shared storage
 
 	// Lines of YAML.
+	tags       []string
 	settings   []string
 	timing     []string
 	parameters []string
@@ -74,7 +74,7 @@ func (f *initFile) text() string {
 	b.add(true, "cluster: %s\nname: %s\nengine: %v\naddress: %s", scalars(f.Cluster), scalars(f.self.Name), f.Engine, f.address(f.self))
 	b.add(true, "dataDir: %s", scalars(cmp.Or(f.DataDir, DefaultDataDir)))
 	b.add(f.Adopt != "", "shadow: true    # the manager only observes until gausskit take-over")
-	b.add(f.cascade, "tags: {cascade: true}")
+	b.add(len(f.tags) > 0, "tags: {%s}", strings.Join(f.tags, ", "))
 	b.add(f.pool != nil, "storage:\n  %s", strings.Join(f.storage, "\n  "))
 	f.addStore(&b)
 	b.add(f.TLS, "tls:    # the member issues and renews its certificate\n  authority: %s\n  ca: %s",

@@ -13,7 +13,8 @@ import (
 
 // HostWarnings reports what suggests that the configuration belongs to another host: the member would
 // have to listen on an IP address that this host lacks, or its data belongs to a cluster of another
-// name. Host names are not resolved. It also reports a missing tool or secret of backupRepository.
+// name. Host names are not resolved. It also reports a server.listen that omits the member's address, and a
+// missing tool or secret of backupRepository.
 func (c *Config) HostWarnings() []*Problem {
 	var list []*Problem
 	if own, err := net.InterfaceAddrs(); err == nil {
@@ -44,7 +45,26 @@ func (c *Config) addressWarnings(own []net.Addr) []*Problem {
 				"if this file is a copy of another host's, give it this host's name and address", b.host, c.Name)}
 		}
 	}
+	// A foreign address is that of a NAT or a service, which forwards to one of the listed addresses.
+	if host, _ := splitAddress(c.Address); !isForeign(host) && omitsAddress(c.Server.Listen, host) {
+		return []*Problem{c.origin.problem("server.listen", "does not include %s, so other members and clients cannot connect to %s; add it to the list", host, c.Address)}
+	}
 	return nil
+}
+
+// omitsAddress reports whether a server with this listen_addresses certainly does not listen on a host's IP
+// address. Host names are not resolved, so they may stand for any address.
+func omitsAddress(listen, host string) bool {
+	wanted, err := netip.ParseAddr(host)
+	mayCover := func(entry string) bool {
+		if entry == "localhost" {
+			return wanted == netip.IPv6Loopback() || wanted.String() == "127.0.0.1"
+		}
+		addr, err := netip.ParseAddr(entry)
+		return err != nil || addr.IsUnspecified() || addr == wanted
+	}
+	entries := strings.Fields(strings.ReplaceAll(listen, ",", " "))
+	return err == nil && len(entries) > 0 && !slices.ContainsFunc(entries, mayCover)
 }
 
 // boundHost is an address that a member listens on, and the key that sets it.

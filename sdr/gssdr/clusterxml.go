@@ -142,7 +142,7 @@ func readDevices(text string) (all []device, at int, err error) {
 	d := xml.NewDecoder(strings.NewReader(text))
 	// The text is already decoded, so ignore the declared encoding.
 	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
-	depth := 0
+	depth, current := 0, 0 // current is the index of the open DEVICE, or 0
 	all = []device{{params: map[string]value{}}}
 	for {
 		at = int(d.InputOffset())
@@ -163,30 +163,41 @@ func readDevices(text string) (all []device, at int, err error) {
 			if depth > maxDepth {
 				return nil, at, errDeep
 			}
-			all = element(all, t, at)
+			if strings.EqualFold(t.Name.Local, "DEVICE") {
+				current = len(all)
+				all = append(all, device{value{at: at}, map[string]value{}})
+			}
+			if strings.EqualFold(t.Name.Local, "PARAM") {
+				all[current].set(param(t, at), current == 0)
+			}
 		case xml.EndElement:
 			depth--
+			if strings.EqualFold(t.Name.Local, "DEVICE") {
+				current = 0
+			}
 		}
 	}
 }
 
-func element(all []device, t xml.StartElement, at int) []device {
-	switch {
-	case strings.EqualFold(t.Name.Local, "DEVICE"):
-		return append(all, device{value{at: at}, map[string]value{}})
-	case strings.EqualFold(t.Name.Local, "PARAM"):
-		var name, text string
-		for _, a := range t.Attr {
-			switch {
-			case strings.EqualFold(a.Name.Local, "name"):
-				name = tidy(a.Value)
-			case strings.EqualFold(a.Name.Local, "value"):
-				text = strings.TrimSpace(a.Value)
-			}
+func param(t xml.StartElement, at int) value {
+	v := value{at: at}
+	for _, a := range t.Attr {
+		switch {
+		case strings.EqualFold(a.Name.Local, "name"):
+			v.field = tidy(a.Value)
+		case strings.EqualFold(a.Name.Local, "value"):
+			v.text = strings.TrimSpace(a.Value)
 		}
-		all[len(all)-1].params[strings.ToLower(name)] = value{name, text, at}
 	}
-	return all
+	return v
+}
+
+// set adds a PARAM. Of two with the same name, OM uses the first in CLUSTER, and the last in a DEVICE.
+func (d device) set(v value, keepFirst bool) {
+	key := strings.ToLower(v.field)
+	if _, isSet := d.params[key]; !isSet || !keepFirst {
+		d.params[key] = v
+	}
 }
 
 // Params returns the three lines that a cluster's XML file needs for the relation.

@@ -36,6 +36,7 @@ type Server struct {
 	SSHIP   netip.Addr // address for SSH: sshIp1, or else IP
 	SSHPort uint16     // sshPort; 0 if the file has none
 	Cascade bool       // cascadeRole: the server replicates from a standby while its cluster is the primary
+	Zone    string     // azName; empty if the file has none
 }
 
 // Default values used by OM, the openGauss installation and management tools.
@@ -145,6 +146,7 @@ func (r *reading) machine(s *Server, d device) {
 		}
 		s.SSHPort = uint16(n)
 	}
+	s.Zone = tidy(d.get("azName").text)
 	s.Cascade = r.isOn(d.get("cascadeRole"))
 }
 

@@ -67,3 +67,14 @@ func TestInstallationAsOMReadsIt(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedParamsAsOMReadsThem(t *testing.T) {
+	text := strings.NewReplacer(
+		"</CLUSTER>", `<PARAM name="gaussdbAppPath" value="/second"/></CLUSTER>`,
+		"</DEVICE>", `<PARAM name="azName" value="AZ1"/><PARAM name="azName" value="AZ2"/></DEVICE>`,
+	).Replace(golden(t, "installation.xml"))
+	x, err := gssdr.ParseInstallation("cluster.xml", []byte(text))
+	if err != nil || x.App != "/opt/omm/app" || x.Servers[0].Zone != "AZ2" {
+		t.Errorf("read %+v, %v; want the first gaussdbAppPath and the last azName", x, err)
+	}
+}
