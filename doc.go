@@ -73,6 +73,7 @@
 //
 // openGauss's files, settings and logins:
 //
+//   - [github.com/gausskit/gausskit/lint] finds mistakes in the files of a whole cluster.
 //   - [github.com/gausskit/gausskit/ha/opengauss/gausspgx] lets pgx v5 log in to openGauss.
 //   - [github.com/gausskit/gausskit/ha/opengauss/conf] edits postgresql.conf and
 //     pg_hba.conf, preserving the rest of each file.

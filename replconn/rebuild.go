@@ -12,6 +12,9 @@ import (
 // there are no conflicts, calling [Mesh.Settings] on the result yields settings equivalent to the
 // input, although slots and spelling may differ and unknown keys are dropped.
 //
+// With two sites, pass the members of both. For one site alone, each channel to the other is a
+// [ConflictUnknownPeer], because the result lacks that channel. Package lint can check one site.
+//
 // A member may listen on another address or port for each peer, if the channels of both agree. A
 // [Member] has only one endpoint, so the result then has the first one, and describes other channels than
 // the input.

@@ -6,8 +6,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,12 +13,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/ha/topology/service"
 	"github.com/gausskit/gausskit/internal/format/configfile"
 	"github.com/gausskit/gausskit/internal/format/gsrelease"
-	"github.com/gausskit/gausskit/internal/format/lint"
+	checks "github.com/gausskit/gausskit/internal/format/lint"
+	"github.com/gausskit/gausskit/lint"
 )
 
 func (p *program) lintCommand() *cobra.Command {
@@ -30,7 +28,7 @@ func (p *program) lintCommand() *cobra.Command {
 		Use:   "lint PATH...",
 		Short: "Check openGauss configuration files, and their consistency across members",
 		Long: "Check openGauss files without a server: postgresql.conf, pg_hba.conf, dss_inst.ini, dss_vg_conf.ini, OM's\n" +
-			"cluster XML, and gausskit's member and monitor files. The name of a file, or else its content, shows its kind.\n" +
+			"cluster XML, gs_sdr's JSON, and gausskit's member and monitor files. A file's name or content shows its kind.\n" +
 			"A directory must be a data directory or a DSS_HOME. Given the files of several members,\n" +
 			"lint also checks that they are consistent: replconninfo, dcf_config, shared storage and parameters. For\n" +
 			"shared storage, pass every DSS_HOME and every data directory to check DSS, DMS and the databases as one\n" +
@@ -53,9 +51,8 @@ func (p *program) lintCommand() *cobra.Command {
 					return usage(err)
 				}
 			}
-			l := lint.New(r)
-			found, unread := lintAll(l, paths, values)
-			return p.writeLint(found, l.Unchecked(), unread, strict)
+			report, unread := lintAll(paths, lint.Options{Release: r, Values: values})
+			return p.writeLint(report.Findings, report.Unchecked, unread, strict)
 		},
 	}
 	cmd.Flags().StringVar(&version, "release", "", "the `version` of openGauss, such as 6.0.0 (default: the newest known)")
@@ -96,7 +93,7 @@ func (p *program) writeLint(found []lint.Finding, unchecked []string, unread err
 		list = append(list, finding{severity, f.String()})
 		if p.options.output != outputJSON {
 			fmt.Fprintf(p.out, "%s: %s\n", p.paint(color, severity), plain(f.Summary()))
-			for _, d := range f.Details() {
+			for _, d := range (checks.Finding{Source: f.Source, Effect: f.Effect, Fix: f.Fix}).Details() {
 				fmt.Fprintf(p.out, "  %-7s %s\n", d[0]+":", plain(d[1]))
 			}
 		}
@@ -138,59 +135,26 @@ func lintResult(found []lint.Finding, strict bool) error {
 }
 
 // lintAll checks the arguments of the command. The error names those that could not be checked.
-func lintAll(l *lint.Linter, paths, values []string) ([]lint.Finding, error) {
+func lintAll(paths []string, o lint.Options) (lint.Report, error) {
+	for _, v := range o.Values {
+		if _, err := checks.SettingLine(v); err != nil {
+			return lint.Report{}, usage(fmt.Errorf("--value %w", err))
+		}
+	}
 	var found []lint.Finding
+	var others []string
 	var unread []error
-	for i, name := range separately(paths) {
-		if isManagerFile(paths[i]) {
-			more, err := lintManagerFile(paths[i])
-			found, unread = append(found, more...), append(unread, err)
-		} else {
-			unread = append(unread, l.Path(paths[i], name))
+	for _, path := range paths {
+		if !checks.IsOwnFile(path) {
+			others = append(others, path)
+			continue
 		}
+		more, err := lintManagerFile(path)
+		found, unread = append(found, more...), append(unread, err)
 	}
-	if len(values) > 0 {
-		unread = append(unread, lintValues(l, values))
-	}
-	more, err := l.Finish()
-	return append(found, more...), errors.Join(append(unread, err)...)
-}
-
-// separately returns a member name for each path. It derives the member names from the part of each
-// path that differs from the others: m1 and m2 for /data/m1/postgresql.conf and
-// /data/m2/postgresql.conf.
-func separately(paths []string) []string {
-	if len(paths) < 2 {
-		return paths
-	}
-	split, least := make([][]string, len(paths)), 0
-	for i, path := range paths {
-		split[i] = strings.Split(filepath.Clean(path), string(filepath.Separator))
-		if i == 0 || len(split[i]) < least {
-			least = len(split[i])
-		}
-	}
-	same := func(at func([]string) string) bool {
-		return !slices.ContainsFunc(split, func(parts []string) bool { return at(parts) != at(split[0]) })
-	}
-	head, tail := 0, 0
-	for head < least-1 && same(func(parts []string) string { return parts[head] }) {
-		head++
-	}
-	for head+tail < least-1 && same(func(parts []string) string { return parts[len(parts)-1-tail] }) {
-		tail++
-	}
-	out := make([]string, len(paths))
-	for i, parts := range split {
-		out[i] = filepath.Join(parts[head : len(parts)-tail]...)
-	}
-	return out
-}
-
-// isManagerFile reports whether the name of a file is that of a member file or a monitor file.
-func isManagerFile(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && !info.IsDir() && slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(path)))
+	report, err := lint.Files(others, o)
+	report.Findings = append(found, report.Findings...)
+	return report, errors.Join(append(unread, err)...)
 }
 
 // These match a key that only one kind of file has at its top level.
@@ -242,18 +206,4 @@ func lintManagerFile(path string) ([]lint.Finding, error) {
 		return nil, err
 	}
 	return found, nil
-}
-
-// lintValues checks name=value pairs as if they were in a postgresql.conf.
-func lintValues(l *lint.Linter, values []string) error {
-	var text strings.Builder
-	for _, v := range values {
-		name, value, ok := strings.Cut(v, "=")
-		quoted, err := conf.Quote(value)
-		if !ok || err != nil {
-			return usage(errors.Join(fmt.Errorf("--value %q: want name=value", v), err))
-		}
-		fmt.Fprintf(&text, "%s = %s\n", strings.TrimSpace(name), quoted)
-	}
-	return l.Values(text.String())
 }

@@ -9,12 +9,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/format/guc"
 )
 
 // GuardName is in the synchronous_standby_names of every server that is not meant to be primary. No
 // standby has this name, so a server promoted without the manager's knowledge acknowledges no
 // commits.
-const GuardName = "gausskit:guard"
+const GuardName = guc.GuardName
 
 // GuardNames is the value of synchronous_standby_names that lists only GuardName.
 const GuardNames = `ANY 1 ("` + GuardName + `")`

@@ -14,7 +14,8 @@ import (
 
 // Lint checks a configuration against the given openGauss release and returns the problems in line
 // order. [Reason.IsFatal] identifies those that prevent a server from starting. [Unchecked] lists
-// the values that Lint cannot check.
+// the values that Lint cannot check. For the combinations that a server refuses, and to compare
+// members, use [github.com/gausskit/gausskit/lint.Files].
 func Lint(c *Config, r release.Release) []Problem {
 	l := linter{release: r, last: map[string]Setting{}}
 	for _, s := range c.all {

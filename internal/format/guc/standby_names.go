@@ -12,6 +12,9 @@ import (
 	"strings"
 )
 
+// GuardName is the name with which a manager blocks commits on purpose. No standby has it.
+const GuardName = "gausskit:guard"
+
 // StandbyGroup is one list in openGauss's synchronous_standby_names. A commit waits for every group.
 type StandbyGroup struct {
 	Needed int

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package lint checks the configuration files of openGauss for "gausskit lint".
+// Package lint checks the configuration files of openGauss for the public package lint.
 //
 // The value packages report every rule that a value violates, so one typing mistake can cause many
 // reports. This package reduces them to one [Finding] for each mistake. If the correction is

@@ -4,15 +4,16 @@
 package lint
 
 import (
-	"cmp"
-	"errors"
+	"os"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/internal/format/plaintext"
-	"github.com/gausskit/gausskit/sdr/gssdr"
+	"github.com/gausskit/gausskit/internal/host/smallfile"
 )
 
 // kind is the format of a file, as a phrase for messages.
@@ -24,6 +25,8 @@ const (
 	kindInst   kind = "a dss_inst.ini"
 	kindGroups kind = "a dss_vg_conf.ini"
 	kindXML    kind = "a cluster's XML file"
+	kindSites  kind = "a JSON file of gs_sdr or gs_ddr"
+	kindOwn    kind = "a member file or a monitor file of gausskit"
 	kindCM     kind = "a file of the cluster manager"
 	kindOther  kind = "the configuration of another program"
 )
@@ -37,16 +40,38 @@ var kindsByName = []struct {
 	{"cm_server", kindCM}, {"cm_agent", kindCM}, {"mot.conf", "the configuration of MOT"}, {"pg_ident", "a map of user names"},
 }
 
-var groupLine = regexp.MustCompile(`^[\w.-]+:/\S+$`) // read-only
+var (
+	groupLine = regexp.MustCompile(`^[\w.-]+:/\S+$`)                               // read-only
+	sitesKey  = regexp.MustCompile(`(?is)^\s*\{.*"(local|remote)ClusterConf"\s*:`) // read-only
+)
+
+func hasOwnExtension(name string) bool {
+	return slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(name)))
+}
+
+// IsOwnFile reports whether a path is a member file or a monitor file, which this package does not check.
+func IsOwnFile(path string) bool {
+	if info, err := os.Stat(path); err != nil || info.IsDir() || !hasOwnExtension(path) {
+		return false
+	}
+	raw, _ := smallfile.Read(path, maxSize) // the file's loader reports the error
+	return kindOf(filepath.Base(path), raw) == kindOwn
+}
 
 // kindOf returns the format that the name of a file shows, or else the one that most of its lines have.
 func kindOf(name string, raw []byte) kind {
+	text, _ := plaintext.Decode(raw) // the reader of the file reports its encoding
+	if sitesKey.MatchString(text) {
+		return kindSites
+	}
+	if hasOwnExtension(name) {
+		return kindOwn
+	}
 	for _, k := range kindsByName {
 		if strings.Contains(strings.ToLower(name), k.part) {
 			return k.kind
 		}
 	}
-	text, _ := plaintext.Decode(raw) // the reader of the file reports its encoding
 	if strings.HasPrefix(strings.TrimSpace(text), "<") {
 		return kindXML
 	}
@@ -83,19 +108,4 @@ func kindOfLine(line string) kind {
 		return kindOther
 	}
 	return ""
-}
-
-// installation checks the XML file from which OM installs a cluster.
-func (l *Linter) installation(path string, raw []byte) error {
-	_, err := gssdr.ParseInstallation(path, raw)
-	invalid, ok := errors.AsType[*gssdr.InputError](err)
-	if !ok {
-		return err
-	}
-	for _, p := range invalid.Problems {
-		at := Finding{File: path, Line: p.Line, Key: p.Field}
-		l.add(at.saying(join(": ", quote(p.Got), p.What),
-			advice{"the file does not describe a cluster that gausskit can use", cmp.Or(p.Mend, "correct the value")}))
-	}
-	return nil
 }

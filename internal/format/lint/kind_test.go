@@ -33,10 +33,9 @@ func report(tb testing.TB, name, text string) string {
 }
 
 func TestTheKindOfAFileIsRecognized(t *testing.T) {
-	xml, err := os.ReadFile("../../../sdr/gssdr/testdata/installation.xml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	xml := strings.Join(clusterXML("cm"), "\n")
+	const sites = `{"localClusterConf": {"port": 26000, "shards": [[{"ip": "10.1.0.1", "dataIp": "10.1.0.1"}]]},
+		"remoteClusterConf": {"port": 26000, "shards": [[{"ip": "10.2.0.1", "dataIp": "10.2.0.1"}]]}}`
 	const foreign = "log_dir = '/log'\nthread_count = 10\nenable_az = 1\nddb_type = 1\ncma_count = 3\n"
 	for _, c := range [][3]string{
 		{"rules.txt", streaming()["m1/pg_hba.conf"], ""},
@@ -44,8 +43,11 @@ func TestTheKindOfAFileIsRecognized(t *testing.T) {
 		{"inst.bak", pool("dss")["dss0/cfg/dss_inst.ini"], "instance is listed, but its files were not provided"},
 		{"groups", pool("dss")["dss0/cfg/dss_vg_conf.ini"], ""},
 		{"m1.conf", streaming()["m1/postgresql.conf"], ""},
-		{"cluster", string(xml), ""},
-		{"cluster.xml", strings.ReplaceAll(string(xml), "clusterName", "clustreName"), "give the cluster a name"},
+		{"cluster", xml, ""},
+		{"cluster.xml", strings.ReplaceAll(xml, "clusterName", "clustreName"), "write clusterName instead"},
+		{"sdr.json", sites, ""},
+		{"sdr.json", strings.Replace(sites, "10.2.0.1", "db4", 1), "not an IP address"},
+		{"member.yaml", "cluster: orders\n", "check it with member.Load"},
 		{"cm_server.conf", "log_min_messages = WARNING\n", "a file of the cluster manager, which lint does not check"},
 		{"mot.conf", "#enable_numa = true\n", "the configuration of MOT"},
 		{"other.conf", foreign, "the configuration of another program"},

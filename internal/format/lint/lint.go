@@ -15,8 +15,11 @@ import (
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/format/configfile"
+	"github.com/gausskit/gausskit/internal/host/smallfile"
 )
+
+// maxSize is the size limit of a file in bytes, far above what a configuration needs.
+const maxSize = 1 << 20
 
 // Linter collects the mistakes in the files of one or more members.
 type Linter struct {
@@ -64,7 +67,12 @@ func (l *Linter) Path(path, member string) error {
 	case kindGroups:
 		return l.readHome(member, "", "", path)
 	case kindXML:
-		return l.installation(path, raw)
+		l.installation(path, raw)
+		return nil
+	case kindSites:
+		return l.relation(path, raw)
+	case kindOwn:
+		return fmt.Errorf("%s is %s; check it with member.Load or service.Load", path, kind)
 	default:
 		return fmt.Errorf("%s is %s, which lint does not check", path, kind)
 	}
@@ -77,7 +85,7 @@ func (l *Linter) read(path string) (raw []byte, err error) {
 	if ok || path == os.DevNull {
 		return raw, nil
 	}
-	if raw, err = configfile.ReadFile(path, configfile.MaxSize); err == nil {
+	if raw, err = smallfile.Read(path, maxSize); err == nil {
 		l.raw[path] = raw
 	}
 	return raw, err
@@ -138,7 +146,7 @@ func (l *Linter) Finish() ([]Finding, error) {
 	return found, err
 }
 
-// Unchecked returns the sorted names of the parameters whose values could not be checked.
+// Unchecked returns the parameters, and other parts of the files, that could not be checked, in alphabetical order.
 func (l *Linter) Unchecked() []string {
 	names := slices.DeleteFunc(slices.Clone(l.unchecked), func(name string) bool {
 		return strings.Contains(name, "replconninfo") || name == dcf.ParamConfig

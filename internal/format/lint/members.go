@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/guc"
 	"github.com/gausskit/gausskit/replconn"
 )
@@ -107,7 +106,7 @@ func (l *Linter) compareStandbyNames() {
 // of another site connects under a derived name.
 func (l *Linter) hasAllPeers(s *server) bool {
 	links := s.links()
-	crosses := slices.ContainsFunc(links, func(c link) bool { return c.slot.IsCrossCluster() || c.IsCrossRegion.Bool() })
+	crosses := slices.ContainsFunc(links, link.crosses)
 	return len(links) > 0 && len(links) < len(l.servers) && !crosses
 }
 
@@ -116,7 +115,7 @@ func (l *Linter) checkStandbyGroup(s *server, g guc.StandbyGroup, names []string
 	usable := 0
 	for _, name := range g.Names {
 		switch {
-		case name == "*" || strings.HasPrefix(name, engine.GuardName): // the manager blocks commits on purpose
+		case name == "*" || strings.HasPrefix(name, guc.GuardName): // the manager blocks commits on purpose
 			return
 		case !slices.Contains(names, strings.ToLower(name)):
 			unknown = append(unknown, name)

@@ -49,8 +49,9 @@ func (l *Linter) conflicts(m mesh) []replconn.Conflict {
 			}
 		}
 	}
+	isOneSite := len(found) > 0 && m.isOneSite()
 	return slices.DeleteFunc(found, func(c replconn.Conflict) bool {
-		unresolved := c.Kind == replconn.ConflictUnknownPeer && len(broken) > 0
+		unresolved := (c.Kind == replconn.ConflictUnknownPeer && len(broken) > 0) || (isOneSite && m.needsOtherSite(c))
 		return broken[c.Member] || broken[c.Peer] || unresolved
 	})
 }
@@ -84,6 +85,9 @@ func (l *Linter) compareChannels() {
 		}
 		l.reportEdit(*best)
 		m = m.with(*best)
+	}
+	if m.isOneSite() {
+		l.compareOtherSite(m)
 	}
 	unknown := map[string]bool{}
 	for _, c := range left {
@@ -167,7 +171,21 @@ func (m mesh) edits() []edit {
 			}
 		}
 	}
-	return append(single, whole...)
+	return slices.DeleteFunc(append(single, whole...), m.guessesHost)
+}
+
+// guessesHost reports whether an edit connects two hosts that no other member's file connects. Such an edit can
+// remove conflicts, but the channel may lead to a server whose files were not given.
+func (m mesh) guessesHost(e edit) bool {
+	if e.key != replconn.KeyLocalHost && e.key != replconn.KeyRemoteHost {
+		return false
+	}
+	before := m[e.member].Settings
+	return slices.ContainsFunc(linksOf(e.result), func(c link) bool {
+		old := pairsOf(before.Get(c.slot))
+		isRedirected := old[replconn.KeyRemoteHost] != pairsOf(e.result.Get(c.slot))[replconn.KeyRemoteHost]
+		return (isRedirected || c.slot == e.slot) && !m.isAnswered(e.member, c)
+	})
 }
 
 // inAll extends the edit of a local key to all channels of the member. In a file that was copied

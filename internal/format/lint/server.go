@@ -32,7 +32,17 @@ type server struct {
 	home       *home // the member's DSS_HOME, if it was given
 }
 
-// Values checks settings from the command line, given as the text of a postgresql.conf.
+// SettingLine returns the line of postgresql.conf for name=value.
+func SettingLine(setting string) (string, error) {
+	name, value, ok := strings.Cut(setting, "=")
+	quoted, err := conf.Quote(value)
+	if !ok || err != nil {
+		return "", errors.Join(fmt.Errorf("%q: want name=value", setting), err)
+	}
+	return strings.TrimSpace(name) + " = " + quoted + "\n", nil
+}
+
+// Values checks settings that are given as the text of a postgresql.conf.
 func (l *Linter) Values(text string) error {
 	return l.server(valuesFile, valuesFile, func(path string) ([]byte, error) {
 		if path == valuesFile {

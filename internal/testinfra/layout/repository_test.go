@@ -49,6 +49,7 @@ func arrows() []layout.Arrow {
 		{Package: "dss", May: []string{"ha/opengauss/release", internal}},
 		{Package: "dss/dssapi", May: []string{"dss", internal}},
 		{Package: "dss/dsstest", May: []string{"dss", "ha/opengauss/release", "internal/clib/dsscall"}},
+		{Package: "lint", May: []string{"ha/opengauss/release", "internal/format/lint"}},
 		{Package: "plan", May: []string{internal}},
 		{Package: "plan/sshexec", May: []string{"plan", "golang.org/x/crypto/ssh/..."}},
 		{Package: "sdr", May: []string{"ha/wal", "plan", internal}},
@@ -153,7 +154,7 @@ func free() []string { return []string{"cmd", "examples", "internal", "operator"
 // databases and stores.
 func values() []string {
 	return []string{
-		"replconn", "dcf", "dms", "dss", "dss/volume", "plan", "respool", "sdr", "sdr/gssdr", "sdr/omsite", "sdr/omsite/internal/scripts",
+		"replconn", "dcf", "dms", "dss", "dss/volume", "lint", "plan", "respool", "sdr", "sdr/gssdr", "sdr/omsite", "sdr/omsite/internal/scripts",
 		"ha/dcs", "ha/wal", "ha/route", "ha/topology", "ha/guard", "ha/watchdog", "ha/opengauss/conf", "ha/opengauss/release",
 	}
 }
@@ -374,9 +375,12 @@ func TestLinkedModules(t *testing.T) {
 			"github.com/jackc/pgx/v5", "github.com/jackc/puddle/v2", "github.com/munnerz/goautoneg", "github.com/prometheus/client_golang", "github.com/prometheus/client_model",
 			"github.com/prometheus/common", "github.com/prometheus/procfs", "github.com/robfig/cron/v3", "github.com/xdg-go/stringprep", "go.yaml.in/yaml/v4", "golang.org/x/sync"}),
 
-		"ha/topology/postgres":  {"github.com/jackc/pgpassfile", "github.com/jackc/pgservicefile", "github.com/jackc/pgx/v5", "golang.org/x/text"},
-		"ha/topology/mysql":     {"filippo.io/edwards25519", "github.com/go-sql-driver/mysql"},
-		"replconn":              nil,
+		"ha/topology/postgres": {"github.com/jackc/pgpassfile", "github.com/jackc/pgservicefile", "github.com/jackc/pgx/v5", "golang.org/x/text"},
+		"ha/topology/mysql":    {"filippo.io/edwards25519", "github.com/go-sql-driver/mysql"},
+		"replconn":             nil,
+		"lint":                 nil,
+		"ha/opengauss": {"github.com/jackc/pgpassfile", "github.com/jackc/pgservicefile", "github.com/jackc/pgx/v5", "github.com/jackc/puddle/v2", multierr, zap,
+			"golang.org/x/sync", "golang.org/x/sys", "golang.org/x/text"},
 		"ha":                    {multierr, zap},
 		"ha/httpapi":            {multierr, zap},
 		"ha/opengauss/gausspgx": {"github.com/jackc/pgpassfile", "github.com/jackc/pgservicefile", "github.com/jackc/pgx/v5", "github.com/jackc/puddle/v2", "golang.org/x/sync", "golang.org/x/text"},
