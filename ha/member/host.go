@@ -13,8 +13,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/backup/repository"
-	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
 	"github.com/gausskit/gausskit/internal/host/command"
@@ -145,14 +143,4 @@ func (h localHost) gaussInstallation(ctx context.Context, as engine.Account) (op
 func (h localHost) mayRunServer() bool {
 	_, err := os.Stat(filepath.Join(h.dataDir, "postmaster.pid"))
 	return err == nil
-}
-
-// backupRecords returns this host's results of backups. Reading them needs no account.
-func (h localHost) backupRecords(as engine.Account) restore.Records {
-	return restore.Records{DataDir: h.dataDir, RunDir: h.runDir, Owner: as.Owner}
-}
-
-// repositorySetup returns the part of a repository's setup that describes this member's directories.
-func (h localHost) repositorySetup() repository.Setup {
-	return repository.Setup{Gauss: h.gauss, DataDir: h.dataDir, RunDir: h.runDir}
 }

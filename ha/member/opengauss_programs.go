@@ -17,7 +17,7 @@ func (c *Config) addGaussPrograms(cfg *opengauss.Config) {
 		cfg.FirstCopy = c.dataProgram(c.Server.Copy).run
 		cfg.ArchiveCommand = fixedCommand(c.BackupVerify.WALCommand).get
 		if c.hasRepository() {
-			cfg.ArchiveCommand = c.ownRepository().archiveCommand
+			cfg.ArchiveCommand = c.backups().Own().WALCommand
 		}
 	}
 	if len(c.Server.AfterCopy.Run) > 0 {
@@ -33,16 +33,6 @@ type fixedCommand string
 
 func (f fixedCommand) get(context.Context) (command string, env []string, err error) {
 	return string(f), nil, nil
-}
-
-// archiveCommand returns the command that fetches the WAL of the database in the data directory.
-func (r repositoryAccess) archiveCommand(ctx context.Context) (command string, env []string, err error) {
-	s, err := r.open(ctx)
-	if err != nil {
-		return "", nil, err
-	}
-	command, env, err = s.WALCommand(ctx)
-	return command, env, inRepository(s, err)
 }
 
 // runGaussSetup runs setup.program as the server's user, because only that user logs in without a password.

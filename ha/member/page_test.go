@@ -107,7 +107,8 @@ const (
 func TestManualMatchesTheMemberFile(t *testing.T) {
 	comments := map[string]string{}
 	for _, pattern := range []string{
-		"config.go", "disk.go", "fence_config.go", "backup.go", "backup_verify.go", "repository_config.go", "tls.go", "../record_member.go", "../mode_follow_source.go",
+		"config.go", "disk.go", "fence_config.go", "restore_setup.go", "backup_verify.go", "backup_repository.go", "tls.go",
+		"../record_member.go", "../mode_follow_source.go",
 	} {
 		readComments(t, pattern, comments)
 	}

@@ -41,7 +41,7 @@ func (c *Config) ownValues() params.Set {
 func (c *Config) ServerValues() params.Set {
 	saved, _ := params.Saved(c.parametersFile()) // the running member logs the error, and reads the store instead
 	values := saved.Under(c.ownValues())
-	values.Parameters = c.withArchiving(values.Parameters)
+	values.Parameters = c.backups().WithArchiving(values.Parameters)
 	return values
 }
 
@@ -101,7 +101,7 @@ func (e reviewingEngine) Review(ctx context.Context, s params.Set, changed []str
 	}
 	var err error
 	c := e.member.Config()
-	s.Parameters = c.withArchiving(s.Parameters)
+	s.Parameters = c.backups().WithArchiving(s.Parameters)
 	switch engine := e.Engine.(type) {
 	case *postgres.Engine:
 		r.Restart, r.Overridden, err = engine.Review(ctx, s.Parameters, s.Access, changed)

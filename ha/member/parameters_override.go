@@ -32,7 +32,7 @@ func (m *Member) writeParameters(ctx context.Context) (waiting []string, err err
 // SetParameters overrides the parameters for backupRepository, and while a volume is short of space.
 func (e reviewingEngine) SetParameters(ctx context.Context, parameters map[string]string) ([]string, error) {
 	parameters = withWALLimit(parameters, e.member.overrides.walLimit.Load())
-	parameters = e.member.Config().withArchiving(parameters)
+	parameters = e.member.Config().backups().WithArchiving(parameters)
 	if !e.member.overrides.readOnly.Load() {
 		return e.Engine.SetParameters(ctx, parameters)
 	}

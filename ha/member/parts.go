@@ -5,6 +5,8 @@ package member
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -59,7 +61,7 @@ func (m *Member) newParts(cfg *Config, store dcs.Store) []part {
 	log := m.log.Logger
 	server := serverControl{reloads: &m.reloads, inCharge: m.inCharge, writeParameters: m.writeParameters}
 	guard := readOnlyGuard{server: server, readOnly: &m.overrides.readOnly, log: log}
-	return []part{
+	return append([]part{
 		handBack{config: m.Config, engine: m.engine, watchdog: m.watchdog, store: store, releaseNode: m.releaseNode, log: log},
 		&certificates{config: m.Config, clock: m.clocks.Verdict, server: server, asker: m.asker, node: m.node, log: log},
 		&diskWatch{config: m.Config, disks: m.disks, guard: guard, node: m.node},
@@ -67,20 +69,15 @@ func (m *Member) newParts(cfg *Config, store dcs.Store) []part {
 		newFenceWatch(m.fencer, m.node, &m.survivor.outage),
 		m.newProbeSwitchover(cfg, store),
 		streamWatch{name: cfg.Name, node: m.node},
-		archiveGapWatch{config: m.Config, node: m.node},
-		backupRecordCopier{name: cfg.Name, host: cfg.host(), config: m.Config, node: m.node, clock: m.clocks.Verdict, log: log},
 		&durabilityWatch{cluster: cfg.Cluster, file: m.durability, store: store, node: m.node},
 		setupReconciler{config: m.Config, engine: m.engine, node: m.node, log: log},
-		scheduledBackups{config: m.Config, node: m.node, clock: m.clocks.Verdict, log: log},
-		&archiver{config: m.Config, server: server, node: m.node, log: log, configured: cfg.hasRepository() && !cfg.sharesStorage()},
-		repositoryUpkeep{config: m.Config, node: m.node, clock: m.clocks.Verdict, inCharge: m.inCharge, log: log},
 		walLimiter{config: m.Config, server: server, limit: &m.overrides.walLimit, node: m.node, log: log},
 		m.newPasswordRotation(cfg, store),
 		loginTrials{config: m.Config, engine: m.engine, store: store, node: m.node},
 		upgradeService{config: m.Config, engine: m.engine, store: store, status: m.node.Cluster, drain: m.node.Drain, log: log},
 		restoreService{config: m.Config, store: store, journal: m.journal, holds: m.holds, node: m.node, inCharge: m.inCharge, log: log},
 		verifyService{cluster: cfg.Cluster, name: cfg.Name, engine: m.engine, store: store},
-	}
+	}, m.backupParts(server)...)
 }
 
 // startParts runs each part in a goroutine. Member.clean stops them all at once, and waits for them.
@@ -98,3 +95,6 @@ func (m *Member) reloadParts(c *Config) {
 		}
 	}
 }
+
+// alarmText returns an error as one line of limited length.
+func alarmText(err error) string { return fmt.Sprintf("%.300s", strings.Join(lines(err), "; ")) }

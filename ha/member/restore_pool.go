@@ -36,7 +36,7 @@ type poolDatabase struct {
 func (c *Config) newSharedEngine(e *opengauss.SharedEngine, cfg opengauss.SharedConfig) (*sharedEngine, error) {
 	shared := &sharedEngine{SharedEngine: e, cfg: cfg}
 	shared.shadowed.Store(c.Shadow)
-	storage, serr := c.host().storage()
+	storage, serr := c.backups().Storage()
 	account, aerr := c.host().account()
 	if err := errors.Join(serr, aerr); err != nil && c.restores() {
 		return nil, errors.Join(c.origin.problem("setup.restore", "%v", err), e.Close())

@@ -5,9 +5,7 @@ package member
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"sync"
 	"time"
@@ -17,9 +15,6 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/backup/inplace"
 	"github.com/gausskit/gausskit/internal/backup/restore"
-	"github.com/gausskit/gausskit/internal/backup/setaside"
-	"github.com/gausskit/gausskit/internal/host/atomicfile"
-	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 // For "gausskit restore", a manager closes its Member, moves its files while it is held, and starts another Member. The
@@ -59,7 +54,7 @@ func (s restoreService) run(ctx context.Context) {
 		case c.Shadow && q.Action == inplace.Restore: // the record of the take-over stays with the former database
 			return inplace.Reply{}, errors.New("its member file still has the key shadow; remove it, and restart the manager")
 		}
-		return s.config().restoreCheck(s.node.Status().Writable).run(ctx, q, undo, aside)
+		return s.config().restoreCheck(s.node.Status().Writable).Run(ctx, q, undo, aside)
 	}
 	if agent.Watch(ctx) == nil && c.loop != nil {
 		close(s.holds)
@@ -67,7 +62,7 @@ func (s restoreService) run(ctx context.Context) {
 }
 
 func (c *Config) restoreAgent(store dcs.Store, j inplace.Journal, log *zap.Logger) *inplace.Agent {
-	return &inplace.Agent{Store: store, Cluster: c.Cluster, Member: c.Name, Files: c.restoreFiles(), Journal: j, Check: c.restoreCheck(false).run, Log: log}
+	return &inplace.Agent{Store: store, Cluster: c.Cluster, Member: c.Name, Files: c.restoreFiles(), Journal: j, Check: c.restoreCheck(false).Run, Log: log}
 }
 
 func (m *Member) isHeld() bool {
@@ -164,35 +159,16 @@ func (c *Config) duringRestore(j inplace.Journal) *Config {
 	return &changed
 }
 
-// restoreFiles implements [inplace.Files].
-type restoreFiles struct{ setaside.Host }
-
-func (c *Config) restoreFiles() restoreFiles {
+func (c *Config) restoreFiles() inplace.HostFiles {
 	h := c.setAsideJob().dirs
 	// These belong to the manager, which keeps running.
 	h.Keep = append(h.Keep, h.StoreDir, filepath.Join(h.RunDir, inplace.JournalName), filepath.Join(h.RunDir, "guard"), c.passwordsFile())
 	account, _ := c.host().account() // the engine reports the error
 	h.StoreDir = ""
 	h.DataDir, h.Owner = c.DataDir, account.Owner
-	return restoreFiles{h}
+	return inplace.HostFiles{Host: h}
 }
 
-func (f restoreFiles) SaveJournal(j inplace.Journal) error {
-	text, err := json.Marshal(j)
-	if err != nil {
-		return err
-	}
-	return privilege.In(f.RunDir, f.Owner, func() error {
-		return atomicfile.Write(filepath.Join(f.RunDir, inplace.JournalName), append(text, '\n'), 0o600, f.Owner)
-	})
-}
-
-func (f restoreFiles) Move(ctx context.Context, undo string, begin func(id string) error) error {
-	_, err := f.Run(ctx, undo, func(p *setaside.Plan) error {
-		if p.Undoes != undo {
-			return fmt.Errorf("an interrupted gausskit set-aside is bringing back %s; run that command again", p.Undoes)
-		}
-		return begin(p.ID)
-	})
-	return err
+func (c *Config) restoreCheck(writable bool) inplace.MemberCheck {
+	return inplace.MemberCheck{Member: c.backups(), Files: c.restoreFiles(), Writable: writable}
 }

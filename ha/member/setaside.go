@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/params"
+	"github.com/gausskit/gausskit/internal/backup"
 	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/backup/setaside"
 	"github.com/gausskit/gausskit/internal/host/privilege"
@@ -81,23 +82,18 @@ func (s setAsideJob) run(ctx context.Context, undo string, confirm func(SetAside
 	p, err := host.Run(ctx, undo, func(p *setaside.Plan) error {
 		if p.Undoes == "" && !s.witness {
 			if err := s.checkDurabilityIsKept(ctx); err != nil {
-				return refusal{err}
+				return backup.Refusal(err)
 			}
 		}
 		return confirm(describeSetAside(p, staleID))
 	})
 	if errors.Is(err, setaside.ErrRefused) {
-		return SetAsidePlan{}, refusal{err}
+		return SetAsidePlan{}, backup.Refusal(err)
 	} else if err != nil {
 		return SetAsidePlan{}, err
 	}
 	return describeSetAside(p, staleID), nil
 }
-
-// refusal is an error that matches [ha.ErrRefused] without including its text.
-type refusal struct{ error }
-
-func (r refusal) Unwrap() []error { return []error{r.error, ha.ErrRefused} }
 
 // journalDir returns the directory in which SetAside records its progress.
 func (c *Config) journalDir() string {
@@ -132,42 +128,5 @@ func (s setAsideJob) restoreIDInUse() restore.ID {
 }
 
 func describeSetAside(p *setaside.Plan, id restore.ID) SetAsidePlan {
-	out := SetAsidePlan{ID: p.ID, Steps: []string{}}
-	for _, m := range p.Moves {
-		out.Steps = append(out.Steps, fmt.Sprintf("move %s from %s to %s", m.What, m.From, m.To))
-	}
-	var risks []string
-	risk := func(applies bool, text string) {
-		if applies {
-			risks = append(risks, text)
-		}
-	}
-	archive := archiveRisk(p)
-	risk(archive != "", archive)
-	risk(p.Backlog != "", "this member has WAL from its time as primary that it has not archived; copy the files in "+
-		p.Backlog+" to the archive before the restore")
-	risk(p.Database.Held, "the rejoin of this member is held, so it may have commits that no backup has; export them before you delete its files")
-	risk(p.Undoes != "" && id != "", "the member file names the archive or the backups of the restored database ("+string(id)+"); "+
-		"change it back before you start the member, or a restore of the old database's backups will lack all later commits")
-	risk(p.Subscribes, "a publisher does not send changes twice, so the old database's subscriptions will skip whatever the restored database has received. "+
-		"If you have enabled a subscription since the restore, truncate its tables and create it again after the undo")
-	out.Risk = strings.Join(risks, ". Also, ")
-	return out
-}
-
-// archiveRisk describes the WAL that the archive may lack, or returns "".
-func archiveRisk(p *setaside.Plan) string {
-	var risk string
-	switch last := p.Database.LastCommit; {
-	case p.Unarchived > 0:
-		risk = fmt.Sprintf("this member has %d WAL segments that it has not archived", p.Unarchived)
-	case !p.Database.OpenEnded:
-		return ""
-	case last.Start != 0:
-		risk = fmt.Sprintf("the archive may lack the end of this member's WAL, whose last commit is at %s", last)
-	default:
-		risk = "the archive may lack the end of this member's WAL"
-	}
-	return risk + ". Unless another member has archived that WAL, a restore cannot reach its changes. " +
-		"To archive it, start the members, wait for a primary whose archiving works, and run gausskit stop before you stop them again"
+	return SetAsidePlan{ID: p.ID, Steps: p.Steps(), Risk: p.Risk(id)}
 }

@@ -146,9 +146,3 @@ func ownQueryEnvironment(env []string) []string {
 	env = slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, "PG") && !strings.HasPrefix(v, "PGPASS") })
 	return append(env, "LC_ALL=C", "PGCLIENTENCODING=UTF8", "PGOPTIONS=-c statement_timeout=0 -c search_path=pg_catalog")
 }
-
-// runsAsPrimary reports whether this member's server responds, and is not a standby.
-func (s sqlClient) runsAsPrimary(ctx context.Context) bool {
-	answer, err := s.query(ctx, "SELECT pg_catalog.pg_is_in_recovery()")
-	return err == nil && answer == "f"
-}

@@ -50,7 +50,7 @@ type backedUpEngine struct {
 
 func (e backedUpEngine) PrepareUpgrade(ctx context.Context, major int) (notes []string, err error) {
 	if c := e.config(); c.hasRepository() {
-		s, err := c.ownRepository().open(ctx)
+		s, err := c.backups().Own().Open(ctx)
 		if err == nil {
 			err = s.CheckRelease(ctx, major)
 		}

@@ -6,7 +6,6 @@ package inplace
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/backup"
 	"github.com/gausskit/gausskit/internal/message/unsupported"
 )
 
@@ -27,12 +27,7 @@ type Request struct {
 	Without []ha.MemberID
 }
 
-// refusal is an error that matches [ha.ErrRefused] without including its text.
-type refusal struct{ error }
-
-func (r refusal) Unwrap() []error { return []error{r.error, ha.ErrRefused} }
-
-func refuse(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
+func refuse(format string, args ...any) error { return backup.Refusal(fmt.Errorf(format, args...)) }
 
 func notRunning(name ha.MemberID) error {
 	return refuse("the manager of %s is not running; start it, or power its host off and add --without %[1]s", name)
@@ -303,5 +298,5 @@ func (s *state) discarded(replies map[ha.MemberID]Reply) (Record, error) {
 }
 
 func errUnfinished() error {
-	return refusal{errors.New("the last restore or undo has not finished; gausskit restore --status shows what it waits for")}
+	return refuse("the last restore or undo has not finished; gausskit restore --status shows what it waits for")
 }

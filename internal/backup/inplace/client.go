@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/backup"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -188,11 +189,6 @@ func (c Client) deleteFormers(ctx context.Context, round int64) error {
 	}
 }
 
-// failure is an error that matches [ha.ErrFailed] without including its text.
-type failure struct{ error }
-
-func (f failure) Unwrap() []error { return []error{f.error, ha.ErrFailed} }
-
 // Await follows a plan after [Client.Begin], and calls progress when the round waits for something else. It outlasts an
 // unavailable store. The error matches [ha.ErrFailed] if the round has failed, or another has replaced it.
 func (c Client) Await(ctx context.Context, p Plan, progress func(string)) (Record, error) {
@@ -204,10 +200,10 @@ func (c Client) Await(ctx context.Context, p Plan, progress func(string)) (Recor
 		case err != nil:
 			return Record{}, err
 		case s.Round != p.next.Round:
-			return s.Record, failure{errors.New("another request has replaced this one; see gausskit restore --status")}
+			return s.Record, backup.Failure(errors.New("another request has replaced this one; see gausskit restore --status"))
 		case s.Failure != "":
-			return s.Record, failure{fmt.Errorf("the restore failed: %s\n"+
-				"Run gausskit restore --to for another attempt, or gausskit restore --undo for the former database", s.Failure)}
+			return s.Record, backup.Failure(fmt.Errorf("the restore failed: %s\n"+
+				"Run gausskit restore --to for another attempt, or gausskit restore --undo for the former database", s.Failure))
 		case s.Phase == Done && s.Waiting == "":
 			return s.Record, undeleted(&s.Record, p.request.Action)
 		}
@@ -230,7 +226,7 @@ func undeleted(r *Record, action Action) error {
 	if problems == nil {
 		return nil
 	}
-	return failure{errors.New("cannot delete all files: " + strings.Join(problems, "; "))}
+	return backup.Failure(errors.New("cannot delete all files: " + strings.Join(problems, "; ")))
 }
 
 // MarkReported notes that the operator has seen the result of a round, so that the same request begins a new one.
