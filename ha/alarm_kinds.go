@@ -30,6 +30,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmWritesBlocked, severity: SeverityCritical, blocks: true, derived: true},
 	{code: AlarmMajorityLost, severity: SeverityCritical, blocks: true},
 	{code: AlarmApprovalNeeded, severity: SeverityCritical, blocks: true},
+	{code: readiness.RestoreStalled, severity: SeverityCritical, shared: true},
 	{code: AlarmNoDatabase, severity: SeverityCritical},
 	{code: AlarmDataMissing, severity: SeverityCritical, blocks: true},
 	{code: AlarmNoPrimary, severity: SeverityCritical, blocks: true, derived: true},
@@ -92,8 +93,9 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmDataUnchecked, severity: SeverityWarning},
 	{code: AlarmArchiveFailing, severity: SeverityWarning},
 	{code: AlarmBackupUnusable, severity: SeverityWarning},
-	{code: "backup-failed", severity: SeverityWarning}, // package member raises this one and the next six
+	{code: "backup-failed", severity: SeverityWarning}, // package member raises this one and the next seven
 	{code: "archive-not-owned", severity: SeverityWarning},
+	{code: "backups-unrelated", severity: SeverityWarning},
 	{code: "archive-damaged", severity: SeverityWarning},
 	{code: "recovery-point-late", severity: SeverityWarning},
 	{code: "backup-in-future", severity: SeverityWarning},
@@ -127,6 +129,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmStarting, severity: SeverityInfo, blocks: true},
 	{code: AlarmRejoining, severity: SeverityInfo},
 	{code: AlarmDataChecking, severity: SeverityInfo},
+	{code: readiness.RestoreAbsent, severity: SeverityInfo, shared: true},
 	{code: AlarmRestoring, severity: SeverityInfo},
 }
 

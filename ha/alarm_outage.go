@@ -34,7 +34,7 @@ func (s *ClusterStatus) writeAlarms(l *alarmList) {
 	case s.Missing != nil:
 		l.add(AlarmDataMissing, "%s: there is no primary: %s%s", blockedText, s.Missing, s.otherDatabase()).Since = s.noPrimarySince()
 	case s.starting():
-		l.add(AlarmStarting, "the cluster is starting for the first time and does not accept writes yet")
+		l.add(AlarmStarting, "%s", s.startingText())
 	case s.Primary == "" && !s.servedByStandbys():
 		a := l.add(AlarmNoPrimary, "%s%s: there is no primary%s", blockedText, s.unlessCutOff(), s.noPrimaryCause())
 		a.Since, a.ProblemCode = s.noPrimarySince(), s.stuckVoter().problemCode()

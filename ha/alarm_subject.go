@@ -26,7 +26,7 @@ type alarmSubject struct {
 // each primary raises them in turn.
 var databaseAlarms = []AlarmCode{ // read-only
 	AlarmUnconfirmedCommits, AlarmUnsafeSetting, AlarmSlotsAtRisk, "setup-failed", "backup-failed",
-	"archive-not-owned", "backup-in-future", "recovery-point-late", "account-locked",
+	"archive-not-owned", "backups-unrelated", "backup-in-future", "recovery-point-late", "account-locked",
 }
 
 // measuredAlarms lists the alarms whose text has sizes, counts, times or process IDs that change while the cause stays the same.

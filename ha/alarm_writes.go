@@ -303,7 +303,9 @@ func (cm *commitMonitor) missingStandbys() string {
 			fix = "wait for the copy"
 		}
 	}
-	if len(states) == 0 {
+	if len(states) == 0 && cm.c.awaitsFormerMembers() {
+		states = []string{notJoinedText}
+	} else if len(states) == 0 {
 		states, fix = []string{"the cluster has too few members that can confirm commits"}, "add a member"
 	}
 	if cm.c.has(func(m *Member) bool { return m.Alive() && m.Status.holdsRejoin() }) {

@@ -61,6 +61,8 @@ func (c *Cluster) forecast(primary *Member, wall int64, policy Policy) *Failover
 		p = c.previewElection(o)
 	}
 	switch {
+	case len(c.Members) == 1 && c.awaitsFormerMembers():
+		return &FailoverForecast{Obstacle: notJoinedText}
 	case len(c.Members) == 1:
 		return &FailoverForecast{Obstacle: "the cluster has no other member", Intended: true}
 	case p.Chosen == "":

@@ -481,5 +481,8 @@ func (sr *storeRecovery) noDatabaseAlarm() string {
 	if sr.in.View.Obs.Data != DataNone || !sr.reached(sr.since.Add(2*sr.set.ElectionWait)) {
 		return ""
 	}
+	if sr.c.awaitsRestore() {
+		return ""
+	}
 	return cannotCreateText
 }

@@ -5,13 +5,18 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/backup/repository"
 )
@@ -38,13 +43,20 @@ func (p *program) backupListCommand() *cobra.Command {
 			if p.options.output == outputJSON {
 				return p.writeJSON(list)
 			}
-			_, err = io.WriteString(p.out, p.backupListText(list))
+			_, err = io.WriteString(p.out, p.backupListText(list, restoresInPlace(&cfg)))
 			return err
 		},
 	}
 }
 
-func (p *program) backupListText(list member.BackupList) string {
+// restoresInPlace reports whether "gausskit restore" applies to a member's cluster, as far as its host shows.
+func restoresInPlace(c *member.Config) bool {
+	_, err := os.Stat(filepath.Join(c.DataDir, "PG_VERSION"))
+	hasDatabase := !errors.Is(err, fs.ErrNotExist)
+	return hasDatabase && c.BackupRepository.Location != "" && c.Settings.Arbitration != ha.ArbitrationStorage
+}
+
+func (p *program) backupListText(list member.BackupList, inPlace bool) string {
 	var w strings.Builder
 	format := func(t time.Time) string { return t.Local().Format(repository.TimeLayout) }
 	fmt.Fprintln(&w, plain(list.Location))
@@ -89,6 +101,9 @@ func (p *program) backupListText(list member.BackupList) string {
 		}
 		t.write(p, &w)
 	}
-	return w.String() + "\nA restore to a time needs a later commit in the same period. " +
-		"To restore everything, use --to latest,\nor set setup.restore.cluster for a new cluster.\n"
+	advice := "To restore everything into a new cluster, set setup.restore.cluster."
+	if inPlace {
+		advice = "To restore everything, run gausskit restore --to latest."
+	}
+	return w.String() + "\nA restore to a time needs a later commit in the same period.\n" + advice + "\n"
 }

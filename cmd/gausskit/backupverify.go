@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 )
 
 func (p *backupCommands) backupVerifyCommand() *cobra.Command {
@@ -65,9 +66,9 @@ func backupLines(b ha.Backups, now time.Time, say func(label, format string, arg
 		say("backup", "%s, %s", moment(b.Last), ago(b.Last))
 	}
 	if p := b.RecoveryPoint; p.Time != 0 {
-		say("recovery", "the repository has all commits up to %s, %s", moment(p.Time), ago(p.Time))
+		say("recovery", "the repository has all commits up to %s, %s", time.Unix(0, p.Time).Format(repository.TimeLayout), ago(p.Time))
 	} else if p.Term != 0 {
-		say("recovery", "the repository has nothing that is known to be restorable")
+		say("recovery", "no backup of this database is known to be restorable; gausskit backup list also shows former databases")
 	}
 	if v := b.Verified; v.At != 0 {
 		say("verified", "%s: %s", ago(v.At), verifiedText(v))

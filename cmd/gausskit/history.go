@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/params"
+	"github.com/gausskit/gausskit/internal/backup/inplace"
 	"github.com/gausskit/gausskit/internal/data/poweroff"
 )
 
@@ -67,7 +69,14 @@ func (p *historyCommand) command() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				all := withPowerOffs(terms, offs)
+				restores, err := inplace.Client{Store: store, Cluster: p.options.cluster}.History(ctx)
+				if err != nil {
+					return err
+				}
+				all := withRestores(withPowerOffs(terms, offs), restores)
+				if len(all) == 0 && p.options.output != outputJSON { // a restore has yet to create the database
+					p.writeRestores(restores)
+				}
 				return p.writeTerms(all[max(0, len(all)-p.most):])
 			})
 		},
@@ -79,10 +88,11 @@ func (p *historyCommand) command() *cobra.Command {
 	return cmd
 }
 
-// historyTerm is a term with the power-offs during it.
+// historyTerm is a term with the power-offs and restores during it.
 type historyTerm struct {
 	ha.TermEntry
 	PowerOffs []poweroff.Entry `json:"powerOffs,omitempty"`
+	Restores  []inplace.Event  `json:"restores,omitempty"`
 
 	fenced *poweroff.Entry // the power-off of the previous primary, if that has ended its term
 }
@@ -136,6 +146,7 @@ func (p *historyCommand) writeTerms(terms []historyTerm) error {
 		if note := lossNote(&terms[i].Reign); note != "" {
 			fmt.Fprintf(p.out, "\n%s\n", plain(note))
 		}
+		p.writeRestores(terms[i].Restores)
 		for _, off := range terms[i].PowerOffs {
 			fmt.Fprintf(p.out, "\n%s\n", plain(powerOffNote(off)))
 		}
@@ -147,6 +158,9 @@ func (p *historyCommand) writeTerms(terms []historyTerm) error {
 }
 
 func (t *historyTerm) cause() string {
+	if i := slices.IndexFunc(t.Restores, func(e inplace.Event) bool { return e.Current }); i >= 0 && t.Term == 1 {
+		return "restore by " + t.Restores[i].By
+	}
 	if t.fenced != nil && t.Actor == "" {
 		return t.Cause + " (" + t.fenced.String() + ")"
 	}

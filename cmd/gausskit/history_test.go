@@ -4,11 +4,13 @@
 package main
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/backup/inplace"
 	"github.com/gausskit/gausskit/internal/data/poweroff"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
@@ -37,5 +39,19 @@ func TestHistoryShowsPowerOffs(t *testing.T) {
 	terms := []ha.TermEntry{{Reign: ha.Reign{Term: 1}}, {Reign: ha.Reign{Term: 2, Former: "m1", Cause: "failover", Why: "its manager's lease expired"}}}
 	if got, want := withPowerOffs(terms, []poweroff.Entry{off})[1].cause(), "failover (m2 had the host of m1 powered off)"; got != want {
 		t.Errorf("the cause of the next term is %q, want %q", got, want)
+	}
+}
+
+func TestHistoryShowsRestores(t *testing.T) {
+	terms := withPowerOffs([]ha.TermEntry{{Reign: ha.Reign{Term: 1, Wall: 20e9}}, {Reign: ha.Reign{Term: 2, Wall: 40e9}}}, nil)
+	terms = withRestores(terms, []inplace.Event{
+		{Action: inplace.Restore, By: "ann", Began: time.Unix(10, 0), Finished: true, Current: true},
+		{Action: inplace.Restore, By: "bob", Began: time.Unix(50, 0), Reason: "drill"},
+	})
+	if got, want := terms[0].cause(), "restore by ann"; got != want {
+		t.Errorf("the cause of the first term is %q, want %q", got, want)
+	}
+	if got, want := fmt.Sprint(terms[1].Restores), "[bob requested a restore to the end of the archive, which has not finished (drill)]"; got != want {
+		t.Errorf("the second term has %s, want %s", got, want)
 	}
 }

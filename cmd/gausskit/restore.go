@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/backup/inplace"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 	"github.com/gausskit/gausskit/internal/backup/restore"
 )
 
@@ -178,8 +179,11 @@ func (p *restoreCommand) showRestore(s inplace.Status) error {
 	if s.Failure != "" {
 		lines = append(lines, "failed: "+s.Failure)
 	}
+	if s.Advice != "" {
+		lines = append(lines, s.Advice)
+	}
 	if n := len(s.Formers); n > 0 {
-		lines = append(lines, "gausskit restore --undo brings back the database that ran until "+s.Formers[n-1].Until.Local().Format(time.DateTime))
+		lines = append(lines, "gausskit restore --undo brings back the database that ran until "+s.Formers[n-1].Until.Local().Format(repository.TimeLayout))
 	}
 	for _, line := range lines {
 		p.wrapped(p.out, "", plain(line), plainStyle)

@@ -36,7 +36,7 @@ groups:
       - alert: GausskitMaintenanceNeeded
         expr: |
           max by (namespace, cluster, code, subject) (
-            gausskit_alarm{code=~"disk-low|data-unchecked|archive-failing|archive-unreachable|detach-blocked|promotion-blocked|rejoin-blocked|copy-blocked|hook-unusable|host-fenced|fence-blocked|fence-device-failing|catalog-mismatch|archiving-differs|backup-unusable|backup-failed|archive-not-owned|archive-damaged|recovery-point-late|backup-in-future|setup-failed|password-pending|durability-lowered|tablespace-shared|slot-retention|wal-retention|clock-skew|certificate-expiring|connections-full|memory-full|account-locked|replay-backlog|panic-recovered|store-nearly-full|store-degraded"}
+            gausskit_alarm{code=~"disk-low|data-unchecked|archive-failing|archive-unreachable|detach-blocked|promotion-blocked|rejoin-blocked|copy-blocked|hook-unusable|host-fenced|fence-blocked|fence-device-failing|catalog-mismatch|archiving-differs|backup-unusable|backup-failed|archive-not-owned|backups-unrelated|archive-damaged|recovery-point-late|backup-in-future|setup-failed|password-pending|durability-lowered|tablespace-shared|slot-retention|wal-retention|clock-skew|certificate-expiring|connections-full|memory-full|account-locked|replay-backlog|panic-recovered|store-nearly-full|store-degraded"}
             and on (namespace, cluster, member) gausskit_store_up == 1
           )
         for: 5m

@@ -123,9 +123,10 @@ type Config struct {
 	// after the OpenGauss function.
 	SharedStorage func(*opengauss.SharedConfig) `json:"-" yaml:"-"`
 
-	origin *origin        // nil if it was not loaded from a file
-	ring   *rotation.Ring // the replication passwords of a running member; set by Start
-	loop   *managerLoop   // nil unless the manager can replace its Member
+	origin  *origin        // nil if it was not loaded from a file
+	ring    *rotation.Ring // the replication passwords of a running member; set by Start
+	loop    *managerLoop   // nil unless the manager can replace its Member
+	inPlace bool           // setup.restore has the target of gausskit restore
 }
 
 // MarshalYAML writes the configuration in the format that [Load] reads, with human-readable

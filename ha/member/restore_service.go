@@ -56,6 +56,11 @@ func (s restoreService) run(ctx context.Context) {
 		}
 		return s.config().restoreCheck(s.node.Status().Writable).Run(ctx, q, undo, aside)
 	}
+	var alarms sync.WaitGroup
+	defer alarms.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	alarms.Go(func() { agent.KeepAlarms(ctx, s.node) })
 	if agent.Watch(ctx) == nil && c.loop != nil {
 		close(s.holds)
 	}
@@ -148,6 +153,7 @@ func (c *Config) duringRestore(j inplace.Journal) *Config {
 		return c
 	}
 	changed := *c
+	changed.inPlace = true
 	changed.StandbyOf = nil // the cluster was promoted
 	changed.Setup.Restore, changed.Setup.Existing = Restore{}, j.Target == nil
 	if t := j.Target; t != nil {

@@ -62,6 +62,7 @@ func (c *Config) restore() (out ha.Restore, err error) {
 	out = ha.Restore{Run: r.Run, Limit: time.Duration(r.Limit), WALCommand: r.WALCommand, Name: r.Name}
 	if c.restoresFromRepository() {
 		source, target := c.sourceRepository(), r.target()
+		target.InPlace = c.inPlace
 		out.Run = []string{source.Member.Engine.Traits().Tool}
 		out.Choose = func(ctx context.Context) ([]string, string, []string, error) { return source.Choose(ctx, target) }
 	}

@@ -173,7 +173,9 @@ func (r Access) Choose(ctx context.Context, t repository.Target) (run []string, 
 		return nil, "", nil, err
 	}
 	archive, b, err := all.Choose(t)
-	if err != nil {
+	if err != nil && t.InPlace {
+		return nil, "", nil, InRepository(s, err)
+	} else if err != nil {
 		return nil, "", nil, fmt.Errorf("%w. After a change of the member files, restart the members", InRepository(s, err))
 	}
 	if err := s.CheckRelease(ctx, b.Note.Version); err != nil {

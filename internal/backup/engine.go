@@ -26,8 +26,6 @@ type Engine interface {
 	IsHeld(ctx context.Context, m *Member) bool
 	// ConfirmPrimary is called if the store cannot confirm that the member's server has not been replaced.
 	ConfirmPrimary(ctx context.Context, m *Member, warnings io.Writer) error
-	// PrepareBackup runs before the tool of a repository.
-	PrepareBackup(ctx context.Context, m *Member)
 	// LastArchived returns the file up to which a verification must find the WAL, or "" if that is unknown.
 	LastArchived(ctx context.Context, m *Member, local Server, warnings io.Writer) string
 	// Sample returns the state of a primary's WAL, and how long a commit may wait for the archive.

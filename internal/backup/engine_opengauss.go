@@ -52,9 +52,6 @@ func (OpenGauss) ConfirmPrimary(_ context.Context, m *Member, warnings io.Writer
 	return err
 }
 
-// PrepareBackup implements [Engine].
-func (OpenGauss) PrepareBackup(context.Context, *Member) {}
-
 // LastArchived implements [Engine]. The server does not report it.
 func (OpenGauss) LastArchived(context.Context, *Member, Server, io.Writer) string { return "" }
 

@@ -54,11 +54,6 @@ func (PostgreSQL) ConfirmPrimary(ctx context.Context, m *Member, _ io.Writer) er
 	return nil
 }
 
-// PrepareBackup implements [Engine]. pgBackRest refuses a primary whose control file has the timeline from before its promotion.
-func (PostgreSQL) PrepareBackup(ctx context.Context, m *Member) {
-	_, _ = m.Host.Query(ctx, "CHECKPOINT") // after a timeout, the checkpoint continues, and the tool reports a failure
-}
-
 // Sample implements [Engine]. The end of a transaction always changes the snapshot.
 func (PostgreSQL) Sample(ctx context.Context, m *Member) (repository.Sample, time.Duration, error) {
 	return sample(ctx, m, sampleArchiving+"md5(concat(txid_current_snapshot(), (SELECT max(prepared) FROM pg_prepared_xacts))), "+

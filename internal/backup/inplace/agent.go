@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -52,6 +53,7 @@ type Agent struct {
 
 	me     situation
 	logged string
+	latest atomic.Pointer[Record] // for KeepAlarms
 }
 
 // Watch runs beside the member's node. It returns nil when the manager must end that node and call [Agent.Hold], and
@@ -116,6 +118,7 @@ func (a *Agent) step(ctx context.Context) (*state, step, error) {
 	if err != nil {
 		return nil, stepWait, err
 	}
+	a.latest.Store(&s.Record)
 	if err := a.answerChecks(ctx, s); err != nil {
 		return s, stepWait, err
 	}

@@ -256,6 +256,7 @@ func (s *state) begin(next Record) dcs.Txn {
 		txn = stop.Txn(s.keys.state(), s.cluster, ha.Issue{Actor: next.By, Wall: next.Began.UnixNano()})
 		txn = s.markStop(txn, true)
 	}
+	txn.Then = append(txn.Then, s.archiveRound()...)
 	return s.replace(next, txn)
 }
 

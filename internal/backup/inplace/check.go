@@ -42,6 +42,8 @@ type Reply struct {
 	// Free is the space on the database's volumes, in bytes, or 0 if it is unknown.
 	Free   uint64 `json:"free,omitempty"`
 	Choice Choice `json:"choice,omitzero"`
+	// Slots names the logical replication slots of a primary.
+	Slots []string `json:"slots,omitempty"`
 	// Lacks is true if the member does not have all files that an undo would bring back.
 	Lacks bool `json:"lacks,omitempty"`
 	// Aside lists the directories that are set aside, by the ID of their plan.

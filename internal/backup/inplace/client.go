@@ -42,6 +42,8 @@ type Status struct {
 	Record
 	Waiting string `json:"waiting,omitempty"`
 	Failure string `json:"failure,omitempty"`
+	// Advice says what the operator can do about the failure or the wait.
+	Advice string `json:"advice,omitempty"`
 }
 
 // Status returns the progress of the latest round.
@@ -56,7 +58,7 @@ func (c Client) Status(ctx context.Context) (Status, error) {
 	if names := s.deleting(); names != nil && !s.active() {
 		v.waiting = "deleting the files of " + s.describe(names)
 	}
-	return Status{Record: s.Record, Waiting: v.waiting, Failure: v.failure}, nil
+	return Status{Record: s.Record, Waiting: v.waiting, Failure: v.failure, Advice: s.advice(v)}, nil
 }
 
 // deleting lists the running members that have yet to delete files.
@@ -192,6 +194,7 @@ func (c Client) deleteFormers(ctx context.Context, round int64) error {
 // Await follows a plan after [Client.Begin], and calls progress when the round waits for something else. It outlasts an
 // unavailable store. The error matches [ha.ErrFailed] if the round has failed, or another has replaced it.
 func (c Client) Await(ctx context.Context, p Plan, progress func(string)) (Record, error) {
+	var adviseAt time.Time // zero once the advice for the current wait was shown
 	for shown := ""; ctx.Err() == nil; wait.For(ctx, pollInterval) {
 		s, err := c.Status(ctx)
 		switch {
@@ -202,14 +205,17 @@ func (c Client) Await(ctx context.Context, p Plan, progress func(string)) (Recor
 		case s.Round != p.next.Round:
 			return s.Record, backup.Failure(errors.New("another request has replaced this one; see gausskit restore --status"))
 		case s.Failure != "":
-			return s.Record, backup.Failure(fmt.Errorf("the restore failed: %s\n"+
-				"Run gausskit restore --to for another attempt, or gausskit restore --undo for the former database", s.Failure))
+			return s.Record, backup.Failure(fmt.Errorf("the restore failed: %s\n%s", s.Failure, s.Advice))
 		case s.Phase == Done && s.Waiting == "":
 			return s.Record, undeleted(&s.Record, p.request.Action)
 		}
 		if s.Waiting != "" && s.Waiting != shown && ctx.Err() == nil {
-			shown = s.Waiting
+			shown, adviseAt = s.Waiting, time.Now().Add(patience)
 			progress(shown)
+		}
+		if s.Advice != "" && !adviseAt.IsZero() && time.Now().After(adviseAt) {
+			adviseAt = time.Time{}
+			progress(s.Advice)
 		}
 	}
 	return Record{}, context.Cause(ctx)

@@ -105,6 +105,8 @@ type verdict struct {
 	txn     dcs.Txn // empty if there is nothing to do now
 	waiting string  // what the round waits for
 	failure string  // why it is not expected to finish
+	// silent lists the awaited members whose hosts may be lost.
+	silent []ha.MemberID
 }
 
 // advance decides how the round continues.
@@ -113,7 +115,7 @@ func (s *state) advance(now time.Time) verdict {
 	switch s.Phase {
 	case Holding:
 		if names := s.present(func(m *Member) bool { return !m.Held }); names != nil {
-			return verdict{waiting: "stopping " + s.describe(names)}
+			return verdict{waiting: "stopping " + s.describe(names), silent: s.withoutNode(names)}
 		}
 		next.Phase = Moving
 	case Moving:
@@ -126,7 +128,7 @@ func (s *state) advance(now time.Time) verdict {
 		return s.start(now)
 	case Joining:
 		if waiting := s.awaitedStandbys(); waiting != "" {
-			return verdict{waiting: waiting}
+			return verdict{waiting: waiting, silent: s.withoutNode(s.present(func(*Member) bool { return true }))}
 		}
 		next.Phase = Done
 	default:
@@ -139,7 +141,7 @@ func (s *state) advance(now time.Time) verdict {
 func (s *state) afterMoves() verdict {
 	c, next := s.cluster, s.clone()
 	if names := s.present(func(m *Member) bool { return m.Has != s.Wanted }); names != nil {
-		return verdict{waiting: "moving the files of " + s.describe(names)}
+		return verdict{waiting: "moving the files of " + s.describe(names), silent: s.withoutNode(names)}
 	}
 	if i := slices.IndexFunc(c.Members, func(m ha.Member) bool { return m.Alive() }); i >= 0 {
 		return verdict{waiting: fmt.Sprintf("waiting for the manager of %s to leave the store", c.Members[i].Name)}
@@ -222,7 +224,8 @@ func (s *state) checkRestored() verdict {
 		if progress, found := restorer.Status.Warnings.Get(ha.AlarmRestoring); found && restorer.Alive() {
 			return verdict{waiting: fmt.Sprintf("%s is %s", s.Restorer, progress.Text)}
 		}
-		return verdict{waiting: "waiting for the restore on " + s.describe([]ha.MemberID{s.Restorer})}
+		names := []ha.MemberID{s.Restorer}
+		return verdict{waiting: "waiting for the restore on " + s.describe(names), silent: s.withoutNode(names)}
 	}
 	if c.Identity.By != s.Restorer {
 		return verdict{failure: fmt.Sprintf("the cluster has taken the database of %s instead of the restored one", c.Identity.By)}
@@ -278,6 +281,10 @@ func (s *state) awaitedStandbys() string {
 		return "waiting for the cluster to start"
 	}
 	return ""
+}
+
+func (s *state) withoutNode(names []ha.MemberID) []ha.MemberID {
+	return slices.DeleteFunc(slices.Clone(names), s.isAlive)
 }
 
 // describe lists members with their problems.

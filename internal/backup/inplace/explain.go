@@ -83,6 +83,9 @@ func (s *state) explainRestore(p *Plan) {
 	if !r.Target.Time.IsZero() {
 		p.risk("the restored database lacks all commits after %s", r.Target)
 	}
+	if slots := p.replies[s.cluster.Reign.Holder].Slots; slots != nil {
+		p.risk("the restored database lacks the replication slots %s, so their subscribers must be set up again", strings.Join(slots, ", "))
+	}
 	if s.cluster.PartnerRev != 0 {
 		p.risk("the standby cluster cannot follow the restored database, and must be set up again")
 	}

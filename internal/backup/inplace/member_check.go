@@ -61,18 +61,25 @@ func (k MemberCheck) restore(ctx context.Context, q Question) (r Reply, err erro
 		return r, err
 	}
 	r.Free = freeSpace(diskspace.Directories{Data: k.Files.DataDir}.Measure())
+	if k.Writable {
+		r.Slots = k.logicalSlots(ctx)
+	}
 	if q.Restorer != k.Member.Name {
 		return r, nil
 	}
 	if q.Target.Time.After(time.Now()) {
 		return r, fmt.Errorf("%s is in the future; use --to latest for the end of the archive", q.Target)
 	}
-	archived := k.Writable && k.archiveCommit(ctx)
-	s, all, err := k.Member.Own().Trace(ctx)
+	own, _ := k.Member.Local().Archive() // empty without a database
+	s, err := k.Member.Own().Open(ctx)
 	if err != nil {
 		return r, err
 	}
-	own, _ := s.Archive() // empty without a database
+	archived := k.Writable && s.IsPermitted(own) && k.archiveCommit(ctx) // without a permit, the server archives nothing
+	_, all, err := k.Member.Own().Trace(ctx)
+	if err != nil {
+		return r, err
+	}
 	archive, b, err := choose(all, own, q.Target)
 	if err != nil {
 		return r, backup.InRepository(s, err)
@@ -84,6 +91,13 @@ func (k MemberCheck) restore(ctx context.Context, q Question) (r Reply, err erro
 		}
 	}
 	return r, s.CheckRelease(ctx, b.Note.Version)
+}
+
+// logicalSlots lists the slots that subscribers use. No backup has them.
+func (k MemberCheck) logicalSlots(ctx context.Context) []string {
+	const query = "SELECT slot_name FROM pg_catalog.pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1"
+	names, _ := k.Member.Host.Query(ctx, query) // a server that fails is a reason to restore
+	return strings.Fields(names)
 }
 
 // freeSpace adds up the free space of different file systems.
@@ -134,12 +148,11 @@ func (k MemberCheck) judgeEnd(ctx context.Context, q Question) (risk string, err
 	return "no primary could confirm that the archive has a commit after the target; without one, the restore fails and can be undone", nil
 }
 
-// choose returns the backup for a target, with the command's options in its errors. own is the archive of the present database.
+// choose returns the backup for a target. own is the archive of the present database.
 func choose(all repository.Catalog, own string, q Target) (archive string, b repository.Backup, err error) {
-	t := repository.Target{Time: q.Time, Archive: q.Archive, Backup: q.Backup, Present: own}
+	t := repository.Target{Time: q.Time, Archive: q.Archive, Backup: q.Backup, Present: own, InPlace: true}
 	if archive, b, err = all.Choose(t); err != nil {
-		return "", b, errors.New(strings.NewReplacer(
-			"remove setup.restore.time and set setup.restore.cluster", "use --to latest", "setup.restore.", "--").Replace(err.Error()))
+		return "", b, err
 	}
 	if !t.Time.IsZero() && (b.End.After(t.Time) || !t.Time.Before(b.Until.Add(time.Second))) { // Choose trusts a named backup
 		return "", b, fmt.Errorf("the backup %s reaches only the times from %s to %s",

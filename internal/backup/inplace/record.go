@@ -149,6 +149,8 @@ func (k keys) own() string                { return k.all() + "restore/" }
 func (k keys) record() string             { return k.own() + "record" }
 func (k keys) checks() string             { return k.own() + "checks/" }
 func (k keys) replies(id string) string   { return k.own() + "replies/" + id + "/" }
+func (k keys) events() string             { return k.own() + "history/" }
+func (k keys) event(round int64) string   { return fmt.Sprint(k.events(), round) }
 func (k keys) formers() string            { return k.all() + "replaced/" }
 func (k keys) former(db Database) string  { return fmt.Sprint(k.formers(), db, "/") }
 func (k keys) state() ha.Keys             { return ha.KeysOf(string(k)) }
@@ -161,7 +163,7 @@ type state struct {
 	Record
 	keys     keys
 	revision dcs.Revision // of the record
-	own      dcs.Snapshot // the record, the checks and their replies
+	own      dcs.Snapshot // the record, the history, the checks and their replies
 	cluster  *ha.Cluster
 	entries  []dcs.Entry // all of the cluster's, while they are being replaced
 }

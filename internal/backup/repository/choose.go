@@ -18,6 +18,24 @@ type Target struct {
 	Timeline        uint32
 	// Present is the archive of the database that a restore in place replaces. It is preferred if it reaches the target.
 	Present string
+	// InPlace is true if the target is from "gausskit restore", and not from setup.restore. It changes only the errors.
+	InPlace bool
+}
+
+// option returns the name by which the operator sets a field of the target.
+func (t Target) option(field string) string {
+	if t.InPlace {
+		return "--" + field
+	}
+	return "setup.restore." + field
+}
+
+// toTheEnd says how the operator restores an archive to its end.
+func (t Target) toTheEnd() string {
+	if t.InPlace {
+		return "use --to latest"
+	}
+	return "remove setup.restore.time and set setup.restore.cluster"
 }
 
 // startsFrom accepts an incomplete backup only by its label. The tool then reports what is missing.
@@ -45,7 +63,7 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 	}
 	_, hasPresent := c.Find(t.Present)
 	if hasPresent {
-		archive, b, err = c.choose(Target{Time: t.Time, Archive: t.Present, Timeline: t.Timeline})
+		archive, b, err = c.choose(Target{Time: t.Time, Archive: t.Present, Timeline: t.Timeline, InPlace: t.InPlace})
 	}
 	if !hasPresent || (err != nil && !t.Time.IsZero()) {
 		archive, b, err = c.choose(t)
@@ -54,7 +72,7 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 		return archive, b, err
 	}
 	chosen, _ := c.Find(archive)
-	if err := c.checkUninterrupted(chosen, t.Time); err != nil {
+	if err := c.checkUninterrupted(chosen, t); err != nil {
 		return "", Backup{}, err
 	}
 	return archive, b, nil
@@ -74,17 +92,16 @@ func (c Catalog) choose(t Target) (archive string, b Backup, err error) {
 	incomplete := c.incompleteFor(t)
 	switch _, known := c.Find(t.Archive); {
 	case t.Archive != "" && !known:
-		return "", b, fmt.Errorf("setup.restore.archive is %q, but the repository has only %s", t.Archive, c.describe())
+		return "", b, fmt.Errorf("%s is %q, but the repository has only %s", t.option("archive"), t.Archive, c.describe())
 	case incomplete.Label != "" && incomplete.Omitted == "":
 		return "", b, fmt.Errorf("the repository lacks files that the backup %s needs, and no complete backup reaches the target", incomplete.Label)
 	case incomplete.Label != "":
 		return "", b, fmt.Errorf("the backup %s lacks the tablespace in %s, and no complete backup reaches the target; see %s",
 			incomplete.Label, incomplete.Omitted, incompleteHelp)
 	case len(fitting) == 0 && t.Backup != "":
-		return "", b, fmt.Errorf("cannot find the backup %q of setup.restore.backup; gausskit backup list shows the backups of each archive", t.Backup)
+		return "", b, fmt.Errorf("cannot find the backup %q of %s; gausskit backup list shows the backups of each archive", t.Backup, t.option("backup"))
 	case len(fitting) == 0:
-		return "", b, fmt.Errorf("no backup reaches the target; it has %s. To restore everything, remove setup.restore.time and set setup.restore.cluster",
-			c.describe())
+		return "", b, fmt.Errorf("no backup reaches the target; it has %s. To restore everything, %s", c.describe(), t.toTheEnd())
 	}
 	chosen := fitting[len(fitting)-1]
 	rivals := slices.DeleteFunc(c, func(a Archive) bool {
@@ -99,7 +116,7 @@ func (c Catalog) choose(t Target) (archive string, b Backup, err error) {
 		return replaced && (!t.Time.IsZero() || a.precedesUpgrade(chosen))
 	})
 	if len(rivals) > 1 {
-		return "", b, fmt.Errorf("the cluster has had several databases, so choose one with setup.restore.archive: %s", rivals.describe())
+		return "", b, fmt.Errorf("the cluster has had several databases, so choose one with %s: %s", t.option("archive"), rivals.describe())
 	}
 	return chosen.Name, chosen.startOf(t), nil
 }
@@ -113,7 +130,7 @@ func (c Catalog) checkReadable(t Target) error {
 		case t.Archive == a.Name:
 			return a.Err
 		case t.Archive == "" && !labelFound:
-			return fmt.Errorf("%w; to restore from another archive that gausskit backup list shows, set setup.restore.archive", a.Err)
+			return fmt.Errorf("%w; to restore from another archive that gausskit backup list shows, set %s", a.Err, t.option("archive"))
 		}
 	}
 	return nil

@@ -49,11 +49,11 @@ func (a Archive) interruptionBy(other Archive) (p Period, found bool) {
 }
 
 // checkUninterrupted fails if another database may have been serving in place of an archive's at a time.
-func (c Catalog) checkUninterrupted(a Archive, t time.Time) error {
+func (c Catalog) checkUninterrupted(a Archive, t Target) error {
 	for _, other := range c {
-		if p, found := a.interruptionBy(other); found && p.has(t) {
-			return fmt.Errorf("the cluster may have had another database at that time, so choose one with setup.restore.archive: %s",
-				describeInterruption(a, other, p))
+		if p, found := a.interruptionBy(other); found && p.has(t.Time) {
+			return fmt.Errorf("the cluster may have had another database at that time, so choose one with %s: %s",
+				t.option("archive"), describeInterruption(a, other, p))
 		}
 	}
 	return nil

@@ -4,6 +4,7 @@
 package repository
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -27,9 +28,11 @@ func (c Catalog) Admit(predecessors ...string) error {
 		return fmt.Errorf("it may have the backups of another cluster of this name, so this database is not backed up; "+
 			"choose another location, or remove that archive: %w", err)
 	}
-	return fmt.Errorf("it has the backups of another cluster of this name (archive %s), so this database is not backed up; "+
-		"choose another location, or restore that cluster with setup.restore", c[other].Name)
+	return fmt.Errorf("%w (archive %s), so this database is not backed up", ErrUnrelated, c[other].Name)
 }
+
+// ErrUnrelated means that the repository has backups from which the local database does not descend.
+var ErrUnrelated = errors.New("it has the backups of another cluster of this name")
 
 // Schedule reports whether a scheduled time has passed since the last run.
 type Schedule func(last, now time.Time) bool

@@ -106,7 +106,9 @@ func (j *Job) Prepare(ctx context.Context) error {
 		return j.failed
 	}
 	if j.Choose != nil {
+		j.begin("choosing the backup")
 		run, walCommand, env, err := j.Choose(ctx)
+		j.step.Store(nil)
 		if err != nil || len(run) == 0 {
 			return fmt.Errorf("cannot choose a backup to restore: %w", cmp.Or(err, errors.New("there is no command")))
 		}

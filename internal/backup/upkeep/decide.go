@@ -86,6 +86,8 @@ func alarmOf(err error) ha.AlarmCode {
 		return alarmArchiveNotOwned
 	case errors.Is(err, backup.ErrLostFiles):
 		return alarmArchiveDamaged
+	case errors.Is(err, repository.ErrUnrelated):
+		return alarmBackupsUnrelated
 	}
 	return alarmBackupFailed
 }

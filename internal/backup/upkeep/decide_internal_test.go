@@ -110,7 +110,8 @@ func TestWhichMemberVerifies(t *testing.T) {
 
 func TestAlarmsOfARepository(t *testing.T) {
 	for err, want := range map[error]ha.AlarmCode{
-		backup.ErrNotOwned: alarmArchiveNotOwned, backup.ErrLostFiles: alarmArchiveDamaged, errNoServer: alarmBackupFailed,
+		backup.ErrNotOwned: alarmArchiveNotOwned, backup.ErrLostFiles: alarmArchiveDamaged,
+		repository.ErrUnrelated: alarmBackupsUnrelated, errNoServer: alarmBackupFailed,
 	} {
 		if got := alarmOf(fmt.Errorf("repository: %w", err)); got != want {
 			t.Errorf("alarmOf(%v) = %s, want %s", err, got, want)

@@ -276,7 +276,7 @@ func (k *keeper) backUp(ctx context.Context, a *backup.Archive, cue cue) (taken 
 // warnOfRepository raises one of the alarms of alarmOf, and clears the others. An empty text clears all.
 func warnOfRepository(node Node, code ha.AlarmCode, text string) {
 	node.Warn(code, text)
-	for _, other := range []ha.AlarmCode{alarmBackupFailed, alarmArchiveNotOwned, alarmArchiveDamaged} {
+	for _, other := range []ha.AlarmCode{alarmBackupFailed, alarmArchiveNotOwned, alarmArchiveDamaged, alarmBackupsUnrelated} {
 		if other != code {
 			node.Warn(other, "")
 		}

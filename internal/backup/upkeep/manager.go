@@ -65,6 +65,7 @@ const (
 	alarmBackupFailed      ha.AlarmCode = "backup-failed"
 	alarmArchiveNotOwned   ha.AlarmCode = "archive-not-owned"
 	alarmArchiveDamaged    ha.AlarmCode = "archive-damaged"
+	alarmBackupsUnrelated  ha.AlarmCode = "backups-unrelated"
 	alarmBackupInFuture    ha.AlarmCode = "backup-in-future"
 	alarmRecoveryPointLate ha.AlarmCode = "recovery-point-late"
 )

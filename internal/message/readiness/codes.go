@@ -32,4 +32,8 @@ const (
 	CatalogMismatch = "catalog-mismatch"
 	// UpgradeUnfinished means that an upgrade of openGauss is neither committed nor undone. It blocks no step.
 	UpgradeUnfinished = "upgrade-unfinished"
+	// RestoreStalled means that "gausskit restore" has left the cluster without a database, and needs an operator.
+	RestoreStalled = "restore-stalled"
+	// RestoreAbsent means that "gausskit restore" has continued without a member, which the records therefore lack. It blocks no step.
+	RestoreAbsent = "restore-absent"
 )

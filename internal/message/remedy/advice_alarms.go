@@ -50,7 +50,7 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "starting",
-		messages: []string{"the cluster is starting for the first time and does not accept writes yet"},
+		messages: []string{"the cluster is starting for the first time and does not accept writes yet", "the cluster is being restored and does not accept writes yet"},
 		do:       "Wait. If it takes more than a few minutes, read the managers' logs, and check that at least one member may be promoted.",
 	},
 	{
@@ -313,6 +313,12 @@ var alarmAdvice = append([]advice{ // read-only
 			"run `gausskit backup --take-over` on the primary's host.",
 	},
 	{
+		code:     "backups-unrelated",
+		messages: []string{"backup repository …: it has the backups of another cluster of this name (archive …), so this database is not backed up"},
+		do: "If this cluster should have the data of those backups, stop the applications, and run `gausskit restore --to latest`. On shared storage, " +
+			"[restore to a new pool](../opengauss/shared-storage.md#back-up-and-restore) instead. Otherwise set another `backupRepository.location`.",
+	},
+	{
 		code:     "archive-damaged",
 		messages: []string{"the archive has lost …, so it cannot be used; …"},
 		do: "Remove the lifecycle rule or the job that deletes files in the repository. Then put the files back, or run `gausskit backup --start-over` " +
@@ -344,6 +350,16 @@ var alarmAdvice = append([]advice{ // read-only
 		code:     "restoring",
 		messages: []string{},
 		do:       "Wait. `restore.log` in the member's run directory has the output of the backup tool and the server.",
+	},
+	{
+		code:     "restore-stalled",
+		messages: []string{"the restore to … cannot continue, because …"},
+		do:       "Run `gausskit restore --status`, which shows the cause and the command that continues.",
+	},
+	{
+		code:     "restore-absent",
+		messages: []string{"gausskit restore has continued without …, which has yet to join the current database"},
+		do:       "Start that member, which then sets its data aside and copies the primary. If its host is lost, add another member.",
 	},
 	{
 		code:     "restore-skipped",

@@ -56,8 +56,9 @@ var causation = []struct { // read-only
 	effects codes
 }{
 	{codes{readiness.ArchiveUnreachable}, anyMember, codes{"archive-failing", "backup-failed"}},
-	{codes{"archive-not-owned", "archive-damaged"}, anyMember, codes{"archive-failing"}},
-	{codes{"archive-not-owned", "archive-damaged", "archive-failing", "backup-failed", "foreign-timeline"}, anyMember, codes{"recovery-point-late"}},
+	{codes{"archive-not-owned", "archive-damaged", "backups-unrelated"}, anyMember, codes{"archive-failing"}},
+	{codes{"archive-not-owned", "archive-damaged", "backups-unrelated", "archive-failing", "backup-failed", "foreign-timeline"}, anyMember,
+		codes{"recovery-point-late"}},
 	{codes{readiness.ArchiveUnreachable}, sameMember, codes{"not-streaming", cause.Unresponsive, cause.UpstreamFailed}},
 	{codes{"disk-full"}, sameMember, codes{"crash-loop", "probe-failed", "records-not-saved", cause.ActionFailed, readiness.DetachBlocked}},
 	{codes{"disk-full", "files-missing", "crash-loop", "database-replaced"}, sameMember, serverFails},
@@ -73,7 +74,7 @@ var causation = []struct { // read-only
 	{codes{"degraded", "failover-limit", "probe-failed", "data-checking", cause.ServerUnfit, readiness.DetachBlocked, readiness.PromotionBlocked,
 		readiness.FenceBlocked}, aStandby, codes{"no-failover-candidate"}},
 	{slices.Concat(serverFails, codes{"disk-full", "no-new-connections", "probe-failed"}), thePrimary, codes{"writes-blocked"}},
-	{codes{"auto-paused", "long-pause", "store-recovery", "no-database", "majority-lost"}, anyMember, codes{"no-primary"}},
+	{codes{"auto-paused", "long-pause", "store-recovery", "no-database", readiness.RestoreStalled, "majority-lost"}, anyMember, codes{"no-primary"}},
 	{codes{cause.OldPrimaryWrites, cause.TooFewPositions, cause.OutdatedStore, cause.NoCandidate, cause.OnlyCascade,
 		cause.FencingUnavailable, cause.FencingFailed, cause.Veto}, anyMember, codes{"no-primary"}},
 }
