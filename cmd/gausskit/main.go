@@ -22,7 +22,8 @@ import (
 )
 
 func main() {
-	helpers := member.Helpers{Guard: guard.Helper(), Store: embedded.Helper()} // must be called first; these calls do not return in a helper process
+	// These calls must come first. They do not return in a helper process.
+	helpers := member.Helpers{Guard: guard.Helper(), Store: embedded.Helper(), Archiver: member.ArchiveHelper()}
 	p := &program{
 		helpers: helpers, in: os.Stdin, out: os.Stdout, errOut: os.Stderr, env: os.Getenv, screen: screenOf(os.Stdin, os.Stdout),
 		open: openEtcd,

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/internal/backup"
+	"github.com/gausskit/gausskit/internal/backup/archiver"
 	"github.com/gausskit/gausskit/internal/backup/schedule"
 	"github.com/gausskit/gausskit/internal/backup/take"
 )
@@ -51,3 +52,13 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 	}
 	return take.Run(ctx, c.backups(), out, args)
 }
+
+// ArchiveCommand is the result of [ArchiveHelper]. With the zero value, a shell script archives instead, which is slower.
+type ArchiveCommand struct{ command archiver.Command }
+
+// ArchiveHelper returns the command with which an openGauss server starts this program to store a WAL segment in
+// [Config].BackupRepository. In such a process, it does not return. Call it at the beginning of main, before opening or starting anything.
+//
+// The server needs no running manager for that. It uses the shell script if its user cannot run the program's file, and
+// from the replacement of that file until the manager restarts.
+func ArchiveHelper() ArchiveCommand { return ArchiveCommand{archiver.Helper()} }

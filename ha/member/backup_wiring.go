@@ -26,7 +26,7 @@ func (c *Config) backups() *backup.Member {
 		DataDir: c.DataDir, RunDir: c.runDir(), DSSHome: c.Storage.DSSHome, Claimant: c.claimant(), Termless: c.Settings.Arbitration != ha.ArbitrationGrant,
 		Variables: c.about(), Parameters: c.Server.Parameters, ParametersFile: c.parametersFile(),
 		Program: c.Backup.Run, Schedule: c.BackupSchedule, Timeout: cmp.Or(time.Duration(c.Backup.Limit), DefaultCopyLimit),
-		Verification: c.scratchRestore(), ScratchDir: c.BackupVerify.Dir,
+		Verification: c.scratchRestore(), ScratchDir: c.BackupVerify.Dir, Archiver: c.Archiver.command,
 	}
 	if r := c.BackupRepository; c.hasRepository() {
 		m.Repository = backup.Repository{Place: r.place().convert(), Retention: r.Retention, Full: r.Full, Incremental: r.Incremental, Verify: r.Verify}

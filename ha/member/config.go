@@ -115,6 +115,8 @@ type Config struct {
 	// StoreLauncher starts the node of the embedded store. Get one from embedded.Helper. If it is nil,
 	// only an external etcd can be used, and the program does not link etcd's server.
 	StoreLauncher control.Launcher `json:"-" yaml:"-"`
+	// Archiver lets an openGauss server archive with this program. Get it from [ArchiveHelper] at the start of main.
+	Archiver ArchiveCommand `json:"-" yaml:"-"`
 	// OpenGauss modifies the configuration of the openGauss engine before the engine is created.
 	// Use it for options that have no key in the file, for example to state which openGauss release a
 	// vendor's build corresponds to. It may be nil.

@@ -47,6 +47,7 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	next.Guard = now.Guard
 	next.OpenGauss = now.OpenGauss
 	next.StoreLauncher = now.StoreLauncher
+	next.Archiver = now.Archiver
 	next.SharedStorage, next.ring = now.SharedStorage, now.ring
 	m.logWarnings(next.Warnings())
 	var done Reloaded

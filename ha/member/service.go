@@ -36,8 +36,9 @@ func RunFile(ctx context.Context, path string, helper guard.Command) error {
 // Helpers holds the launchers for a member's child processes, which run the same executable as the
 // member. Each field is optional.
 type Helpers struct {
-	Guard guard.Command    // from [guard.Helper]
-	Store control.Launcher // from embedded.Helper
+	Guard    guard.Command    // from [guard.Helper]
+	Store    control.Launcher // from embedded.Helper
+	Archiver ArchiveCommand   // from [ArchiveHelper]
 }
 
 // RunFileWith is like [RunFile], for a program that also offers the embedded store.

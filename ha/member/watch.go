@@ -48,6 +48,7 @@ func (f *memberFile) load() (cfg Config, err error) {
 func (f *memberFile) parse() (Config, error) {
 	cfg, err := Parse(f.path, f.text)
 	cfg.Guard, cfg.StoreLauncher = f.helpers.Guard, f.helpers.Store
+	cfg.Archiver = f.helpers.Archiver
 	cfg.loop = f.loop
 	f.seen.Add(slices.Collect(maps.Values(cfg.files()))...)
 	return cfg, err

@@ -91,6 +91,7 @@ func (r Access) Open(ctx context.Context) (repository.Setup, error) {
 	s.Member = m.Claimant
 	s.Staging = m.staging()
 	s.Termless = m.Termless
+	s.Archiver = m.Archiver
 	s.User = local.Account.User
 	s.Env = local.Env
 	s.Superuser = local.Superuser

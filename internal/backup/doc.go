@@ -7,6 +7,7 @@
 //
 // # The packages
 //
+//	archiver    stores the WAL of openGauss, and decides which of two segments belongs in the archive
 //	take        takes one backup
 //	check       restores the newest backup into a scratch directory
 //	upkeep      the manager's jobs: schedules, expiry, recovery point and alarms
@@ -23,7 +24,7 @@
 //  2. The primary's manager creates the archive ([Archive.Prepare]). Each member that owns it writes a permit to its
 //     run directory ([Archive.Permit]). A clone gets none, so it archives nothing.
 //  3. The server finishes a segment, and runs the script, which needs no manager. For PostgreSQL, the script runs pgBackRest.
-//     For openGauss, it stores the segment itself, and the later term wins if two primaries have one of that name.
+//     For openGauss, it runs package archiver, and the later term wins if two primaries have one of that name.
 //     On shared storage, the manager reads the WAL and runs the script ([Archive.ShipWAL]).
 //  4. The primary lists the WAL since the last backup, and advances the recovery point (upkeep/point.go).
 //  5. The segment is deleted with the last backup that precedes it.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/params"
+	"github.com/gausskit/gausskit/internal/backup/archiver"
 	"github.com/gausskit/gausskit/internal/backup/dssdb"
 	"github.com/gausskit/gausskit/internal/backup/repository"
 	"github.com/gausskit/gausskit/internal/backup/restore"
@@ -28,6 +29,7 @@ type Member struct {
 	DataDir, RunDir string
 	DSSHome         string // empty without shared storage
 	Claimant        repository.Claimant
+	Archiver        archiver.Command  // may be zero
 	Termless        bool              // see [repository.Setup].Termless
 	Variables       []string          // for the operator's programs
 	Parameters      map[string]string // server.parameters

@@ -7,11 +7,10 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 
-	"github.com/gausskit/gausskit/internal/format/quote"
+	"github.com/gausskit/gausskit/internal/backup/archiver"
 )
 
 // gaussBucket keeps the backups of gs_probackup in a bucket, which the tool itself cannot archive to or expire. The
@@ -19,10 +18,10 @@ import (
 // The bucket has:
 //
 //	backups/ARCHIVE/LABEL/...      the backup's directory, with a copy of pg_probackup.conf
-//	catalog/ARCHIVE/LABEL          its lines of listScript, stored last and deleted first; without them, a backup does not exist
+//	catalog/ARCHIVE/LABEL          its lines of catalogLines, stored last and deleted first; without them, a backup does not exist
 //	catalog/ARCHIVE/instance       the line that lists an archive without backups
 //	catalog/ARCHIVE/owners         the lines with the archive's owners
-//	wal/ARCHIVE/GROUP/SEGMENT/...  the versions of a segment; see bucketArchiveScript
+//	wal/ARCHIVE/GROUP/SEGMENT/...  the versions of a segment; see package archiver
 //	terms/ARCHIVE/TERM             one for each primary
 //	replaced/...                   segments that have lost against a later term
 //
@@ -51,7 +50,7 @@ func (g gaussBucket) List(ctx context.Context) (Catalog, error) {
 }
 
 func (g gaussBucket) Create(ctx context.Context, archive string) error {
-	if _, err := g.shell(ctx, shortTimeout, `rm -f "$1"`, g.recordedTermFile()); err != nil { // the bucket may have been emptied
+	if _, err := g.shell(ctx, shortTimeout, `rm -f "$1"`, filepath.Join(g.RunDir, archiver.TermFile)); err != nil { // the bucket may have been emptied
 		return err
 	}
 	return g.objects().put(ctx, path.Join(catalogDir, archive, "instance"), "./"+archive+"/pg_probackup.conf:\n")
@@ -87,27 +86,16 @@ func (g gaussBucket) Repair(ctx context.Context, archive string, _ []string) err
 	return g.Create(ctx, archive)
 }
 
-// termScript sets the variable "term" in the data directory.
-func (g gaussBucket) termScript() string {
-	if g.Termless {
-		return "term=0\n"
-	}
-	return readTerm
-}
-
 // terms returns the local server's term, and the later ones that primaries have recorded for an archive.
 func (g gaussBucket) terms(ctx context.Context, archive string) (own string, later []string, err error) {
-	out, err := g.shell(ctx, shortTimeout, "cd "+quote.Shell(g.DataDir)+"\n"+g.termScript()+`echo "$term"`)
-	if err != nil {
-		return "", nil, fmt.Errorf("cannot read the server's term: %w", err)
-	}
-	own = strings.TrimSpace(string(out))
-	number := func(term string) uint64 {
-		n, _ := strconv.ParseUint(term, 10, 64) // another name is not a later term
-		return n
+	var term uint32
+	if !g.Termless {
+		if term, err = readAsUser(ctx, g.Setup, func() (uint32, error) { return archiver.ReadTerm(g.DataDir) }); err != nil {
+			return "", nil, fmt.Errorf("cannot read the server's term: %w", err)
+		}
 	}
 	recorded, err := g.objects().names(ctx, path.Join("terms", archive))
-	return own, slices.DeleteFunc(recorded, func(term string) bool { return number(term) <= number(own) }), err
+	return fmt.Sprint(term), archiver.Later(term, recorded), err
 }
 
 func (g gaussBucket) deposedBy(archive string, later []string) error {

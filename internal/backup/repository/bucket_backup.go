@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/backup/archiver"
 	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/host/wait"
@@ -149,13 +150,13 @@ func (g gaussBucket) publish(ctx context.Context, local probackup, archive, labe
 		}
 		want.add(size)
 	}
-	lines, err := g.shell(ctx, shortTimeout, listScript, local.path())
+	lines, err := local.listLines(ctx)
 	if err != nil {
 		return err
 	}
 	prefix := "./" + archive + "/" + label + "/"
 	text := fmt.Sprintf("%sbackup.control:%s = %d\n", prefix, storedKey, want.bytes)
-	for line := range strings.Lines(string(lines)) {
+	for line := range strings.Lines(lines) {
 		if strings.HasPrefix(line, prefix) {
 			text += line
 		}
@@ -196,7 +197,7 @@ func (g gaussBucket) upload(ctx context.Context, from, to string, want extent) e
 		err = fmt.Errorf("the bucket has %d files with %d bytes, want %d with %d", got.files, got.bytes, want.files, want.bytes)
 	}
 	if err != nil {
-		_ = r.removeAll(ctx, to, strings.Fields(briefRequests)...) // the expiry deletes what remains
+		_ = r.removeAll(ctx, to, strings.Fields(archiver.BriefRequests)...) // the expiry deletes what remains
 	}
 	return err
 }

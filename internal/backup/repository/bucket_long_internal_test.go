@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/backup/archiver"
 	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/freeport"
@@ -42,6 +43,9 @@ func newBucketHost(t *testing.T, s3 *s3test.Server, term byte) *bucketHost {
 		Gauss: true, Location: Location{s3test.Bucket, "/it's $odd/" + t.Name()}, Cluster: "orders", Days: 1, Member: Claimant{Address: "h:5432"},
 		S3:     S3{Host: host, Port: port, CA: s3.CA, PathStyle: true, AccessKey: s3test.AccessKey, SecretKey: s3test.SecretKey},
 		Rclone: s3test.Rclone(t), DataDir: dir + "/data", RunDir: dir + "/run", Staging: dir + "/run/staging", Env: []string{"PATH=" + os.Getenv("PATH")},
+	}
+	if term != 10 { // that host has no helper, so both archivers meet in a bucket
+		s.Archiver = archiver.Helper()
 	}
 	archive, aerr := s.Archive()
 	testkit.Must(t, err, aerr, s.Permit(archive, atomicfile.Owner{}))

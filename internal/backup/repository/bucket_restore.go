@@ -58,7 +58,7 @@ func (g gaussBucket) Restore(ctx context.Context, archive, backup string) (run [
 	local := g.staged(downloadSuffix)
 	script := fmt.Sprintf("staging=%s usual=%s backups=%s archive=%s labels=%s\n", quote.Shell(local.Location.Path), quote.Shell(local.path()),
 		quote.Shell(g.objects().object("backups", archive)), quote.Shell(archive), quote.Shell(labels))
-	run = []string{"/bin/sh", "-c", script + g.rcloneFunction("") + downloadScript, "sh"}
+	run = []string{"/bin/sh", "-c", script + g.rcloneFunction() + downloadScript, "sh"}
 	walCommand, env = g.walCommand(archive)
 	return append(run, local.restoreCommand(archive, a.labeled(backup), tablespaces)...), walCommand, env, nil
 }

@@ -7,7 +7,6 @@ import (
 	"context"
 	"maps"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -23,43 +22,10 @@ versions() { printf '%s/%.16s/%s/' "$wal" "$1" "$1"; }
 last() { found=$(rclone lsf "$(versions "$1")") && printf '%s\n' "$found" | LC_ALL=C sort | tail -n 1; }
 `
 
-// bucketArchiveScript follows the rules of archiveScript. Not every S3 server can create an object only if it is
-// absent, so the script never replaces one. It adds a version with the next number. If two primaries choose the same
-// number at once, the term decides.
-const bucketArchiveScript = findArchive + `permitted
-wal=$home/wal/$archive terms=$home/terms/$archive
-if ` + onPrimary + ` && [ "$(cat "$recorded" 2>/dev/null)" != "$terms/$term" ]; then
-	upload "$terms/$term" echo
-	printf '%s\n' "$terms/$term" >"$recorded"
-fi
-sum=$(sha256sum <"$1")
-sum=$(printf %.32s "$sum")
-current=$(last "$2")
-case $current in *-$sum.gz) return 0; esac
-number=${current%%-*}
-file=$(versions "$2")$((${number:-999} + 1))-$(printf %010d "$term")-$sum.gz
-known=
-[ -z "$current" ] || known=$(rclone lsf "$terms/")
-for other in $known; do
-	[ "$other" -gt "$term" ] 2>/dev/null || continue
-	file=$home/replaced/$archive-$2-$sum.gz
-	[ "$1" -ef "pg_xlog/$2" ] || break
-	echo "a later primary (term $other) uses the archive, which has a different $2; if this member is the current primary, delete s3://${terms#:s3:}"
-	exit 1
-done
-upload "$file" gzip -1n <"$1"
-`
-
-// recordedTermFile returns the path of the file that spares the script the record of its term for each segment.
-func (g gaussBucket) recordedTermFile() string { return filepath.Join(g.RunDir, "archive-term") }
-
 func (g gaussBucket) Script() string {
-	text := g.scriptHead()
-	for _, variable := range g.objects().variables() {
-		text += "export " + quote.Shell(variable) + "\n"
-	}
-	text += "home=" + quote.Shell(g.objects().object()) + " recorded=" + quote.Shell(g.recordedTermFile()) + "\n"
-	return text + g.uploadFunctions() + versionFunctions + "run() {\n" + g.termScript() + bucketArchiveScript + "}\n" + g.scriptTail()
+	s := g.archiverAt(g.objects().object())
+	s.Rclone, s.Termless = g.Rclone, g.Termless
+	return s.Script(g.Archiver, g.objects().variables())
 }
 
 // fetchScript copies the segment $1 to the file $2. It exits with 1 only if the archive lacks the segment.
@@ -74,7 +40,7 @@ exit 2
 // walCommand returns the command that fetches a segment during a restore, and the variables that it needs.
 func (g gaussBucket) walCommand(archive string) (command string, env []string) {
 	const fetchVariable = "GAUSSKIT_FETCH_WAL"
-	head := "wal=" + quote.Shell(g.objects().object("wal", archive)) + "\n" + g.rcloneFunction("") + versionFunctions
+	head := "wal=" + quote.Shell(g.objects().object("wal", archive)) + "\n" + g.rcloneFunction() + versionFunctions
 	env = append(g.objects().variables(), fetchVariable+"="+head+fetchScript, restore.ListVariable+"="+head+`rclone lsf --recursive --files-only "$wal/"`)
 	return `/bin/sh -c "$` + fetchVariable + `" sh %f "%p"`, env
 }

@@ -12,8 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/backup/restore"
-	"github.com/gausskit/gausskit/internal/format/quote"
+	"github.com/gausskit/gausskit/internal/backup/archiver"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
@@ -82,7 +81,7 @@ func (p pgBackRest) SetOwners(ctx context.Context, a Archive, owners []string) e
 	return err
 }
 
-// ownersKey is the key of a line with an owner in the output of listScript.
+// ownersKey is the key of a line with an owner in the result of catalogLines.
 const ownersKey = "owners"
 
 func (p probackup) SetOwners(ctx context.Context, a Archive, owners []string) error {
@@ -95,7 +94,7 @@ func (p probackup) SetOwners(ctx context.Context, a Archive, owners []string) er
 	return err
 }
 
-func (s Setup) permitFile() string { return filepath.Join(s.RunDir, "archive-permit") }
+func (s Setup) permitFile() string { return filepath.Join(s.RunDir, archiver.PermitFile) }
 
 func (s Setup) permit(archive string) string {
 	return cmp.Or(s.Member.Addresses()...) + " " + s.Home().String() + "/" + archive
@@ -117,11 +116,3 @@ func (s Setup) Permit(archive string, owner atomicfile.Owner) error {
 
 // Revoke undoes Permit.
 func (s Setup) Revoke() error { return atomicfile.Remove(s.permitFile()) }
-
-// permitFunction returns the script's function "permitted", which fails unless the member may write to the archive.
-func (s Setup) permitFunction() string {
-	return "permitted() {\n\t{ read -r permit <" + quote.Shell(s.permitFile()) + "; } 2>/dev/null || permit=\n" +
-		"\t[ \"$permit\" != " + quote.Shell(s.permit("")) + "\"$archive\" ] || return 0\n" +
-		"\techo \"the manager has not confirmed that the archive $archive exists, and that this member owns it\"\n" +
-		"\texit " + restore.ExitArchiveNotReady + "\n}\n"
-}

@@ -77,16 +77,6 @@ func (p pgBackRest) command(args ...string) command.Cmd {
 	}
 }
 
-func (p pgBackRest) Script() string {
-	text := p.scriptHead()
-	for _, variable := range p.command().Env {
-		text += "export " + quote.Shell(variable) + "\n"
-	}
-	return text + `run() { [ "${1-}" != archive-push ] || permitted; exec ` + quote.Shell(p.Program) + ` --no-config --stanza="$archive" "$@"; }
-[ "${1-}" = archive-push ] || run "$@"
-` + p.scriptTail()
-}
-
 // briefIO makes a small request fail within seconds. By default, the tool retries for minutes.
 const briefIO = "--io-timeout=5"
 

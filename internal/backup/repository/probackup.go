@@ -17,12 +17,13 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/backup/archiver"
 	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
-// probackup keeps a catalog of gs_probackup in a directory. The tool has no command that archives WAL, so a script does.
+// probackup keeps a catalog of gs_probackup in a directory. The tool has no command that archives WAL, so package archiver does.
 type probackup struct{ Setup }
 
 const gaussSegmentSize = 16 << 20
@@ -35,91 +36,12 @@ func (p probackup) command(name, archive string, args ...string) command.Cmd {
 	return command.Cmd{Path: p.Program, Args: slices.Concat([]string{name, "-B", p.path(), "--instance=" + archive}, p.storageOptions(name), args)}
 }
 
-// archiveScript stores a segment, and fails until the archive exists. openGauss has no timelines, so after a failover
-// two primaries can have different segments of one name. The one from the later term belongs in the archive, whichever
-// arrives first, and the other is kept in the directory "replaced".
-//
-// A primary records its term before it stores a segment, so a predecessor that finds the segment also finds the term.
-// The predecessor's archiver then fails, which keeps its later segments out. The manager also runs the script, with
-// copies of segments. It then records the term only on a primary, because a standby's term_file can be from a failed promotion.
-const archiveScript = findArchive + `file=$home/wal/$archive/$2.gz terms=$home/terms/$archive
-[ -d "$home/wal/$archive" ] || { echo "$home/wal/$archive does not exist; the primary creates it before the first backup"; exit ` + restore.ExitArchiveNotReady + `; }
-permitted
-part=$(mktemp "$home/wal/$archive/.part-XXXXXXXX")
-trap 'rm -f "$part"' EXIT
-` + readTerm + `mkdir -p "$terms"
-if ` + onPrimary + ` && [ ! -e "$terms/$term" ]; then
-	touch "$terms/$term"
-	sync "$terms"
-fi
-gzip -1n <"$1" >"$part"
-sync "$part"
-case $2 in *` + restore.TailSuffix + `) mv -f "$part" "$file"; sync "$home/wal/$archive"; return; esac # a longer one replaces it
-ln "$part" "$file" 2>/dev/null || [ -e "$file" ] || mv -n "$part" "$file" # not every file system has links
-if [ -e "$part" ] && ! cmp -s "$part" "$file" && ! gzip -dc "$file" | cmp -s - "$1"; then
-	mkdir -p "$home/replaced"
-	aside=$home/replaced/$archive-$2-${part##*-}.gz known=$(ls "$terms")
-	for other in $known; do
-		[ "$other" -gt "$term" ] 2>/dev/null || continue
-		[ "$1" -ef "pg_xlog/$2" ] || exec mv "$part" "$aside"
-		echo "a later primary (term $other) uses the archive, which has a different $2; if this member is the current primary, delete $terms"
-		exit 1
-	done
-	cp "$file" "$aside"
-	sync "$aside"
-	mv -f "$part" "$file"
-fi
-sync "$home/wal/$archive"
-`
+func (p probackup) Script() string { return p.archiverAt(p.path()).Script(p.Archiver, nil) }
 
-// The parts that archiveScript shares with bucketArchiveScript. Both run in the data directory.
-const (
-	findArchive = `[ ! -e "$3" ] || archive=$archive-$(tr -cd 0-9- <"$3")` + "\n"
-	readTerm    = "term=0\n[ ! -s term_file ] || term=$(($(od -An -N4 -tu4 term_file)))\n"
-	onPrimary   = `{ [ "$1" -ef "pg_xlog/$2" ] || [ "${GAUSSKIT_ON_PRIMARY-}" = true ]; }`
-)
-
-func (p probackup) Script() string {
-	return p.scriptHead() + "unset LD_LIBRARY_PATH\nhome=" + quote.Shell(p.path()) + "\nrun() {\n" + archiveScript + "}\n" + p.scriptTail()
+// archiverAt returns the settings of the archiver for the cluster's part of a repository.
+func (s Setup) archiverAt(home string) archiver.Settings {
+	return archiver.Settings{Home: home, ControlFile: s.controlFile(), RunDir: s.RunDir, Permit: s.permit("")}
 }
-
-// listScript prints the input of parseControls. It adds a line with ownersKey for each owner of an archive, and one with
-// outerKey for each tablespace of a backup that is not in the backup's data directory.
-const listScript = `[ -e "$1" ] || exit 0; cd "$1"; [ -e backups ] || exit 0
-for file in ` + ownersKey + `/*; do
-	case $file in *.new) continue; esac
-	[ ! -f "$file" ] || sed "s|^|` + ownersKey + `:${file##*/} |" "$file"
-done
-cd backups
-find . -maxdepth 3 -size +0 \( -name pg_probackup.conf -o -name backup.control \) -exec grep -H '' {} +
-for map in ./*/*/database/tablespace_map; do
-	{ cat "$map" 2>/dev/null || [ ! -e "$map" ] || echo "0 (unreadable tablespace_map)"; } | while read -r oid location; do
-		case $location in +*) continue ;; */pg_location/*) [ ! -d "${map%/*}/pg_location/${location##*/pg_location/}" ] || continue; esac
-		printf '%s\n' "${map%/database/*}/tablespace_map:` + outerKey + `$oid = $location"
-	done
-done`
-
-// outerKey is followed by the OID of a tablespace.
-const outerKey = "outer-tablespace-"
-
-func (p probackup) List(ctx context.Context) (Catalog, error) {
-	if err := p.checkDirectory(ctx); err != nil {
-		return nil, err
-	}
-	began := time.Now()
-	for attempt := 1; ; attempt++ {
-		out, err := p.shell(ctx, shortTimeout, listScript, p.path())
-		if err == nil {
-			return parseCatalog(string(out)), nil
-		}
-		if attempt == listAttempts || time.Since(began) >= shortTimeout {
-			return nil, err
-		}
-	}
-}
-
-// listAttempts is how often listScript may fail. It takes no lock, and fails if a member deletes a file that it has just found.
-const listAttempts = 3
 
 // parseCatalog is like parseControls, but does not rely on dates in the future.
 func parseCatalog(text string) Catalog {

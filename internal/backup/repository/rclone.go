@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/backup/archiver"
 	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
@@ -50,9 +51,6 @@ func (r rclone) variables() (env []string) {
 	return env
 }
 
-// briefRequests makes a small request fail within seconds.
-const briefRequests = "--contimeout=5s --timeout=15s --low-level-retries=2 --retries=1"
-
 // object returns rclone's name for a path.
 func (r rclone) object(parts ...string) string {
 	return ":s3:" + r.Location.Bucket + path.Join(r.Home().Path, path.Join(parts...))
@@ -66,39 +64,21 @@ func (r rclone) command(args ...string) command.Cmd {
 }
 
 func (r rclone) brief(args ...string) command.Cmd {
-	return r.command(append(args, strings.Fields(briefRequests)...)...)
+	return r.command(append(args, strings.Fields(archiver.BriefRequests)...)...)
 }
-
-// uploadFunction defines the shell function "upload OBJECT COMMAND...", which stores the output of a command. It needs the
-// function "rclone", and a writable directory in $spool. The output is complete before the upload begins, in a file without
-// a name, so a killed script leaves nothing.
-//
-// rclone's rcat cannot replace it. From 1.67 on, that sends no Content-MD5 with IGNORE_CHECKSUM. Without that variable, 1.60
-// deletes an object whose ETag is not its sum.
-const uploadFunction = `upload() {
-	part=$(mktemp "$spool/upload.XXXXXXXX")
-	exec 3>"$part" 4<"$part"
-	rm "$part"
-	object=$1
-	shift
-	"$@" >&3
-	rclone copyto --copy-links --no-check-dest /dev/fd/4 "$object"
-}
-`
 
 // rcloneFunction returns the shell function "rclone".
-func (s Setup) rcloneFunction(options string) string {
-	return "rclone() { LD_LIBRARY_PATH= " + quote.Shell(s.Rclone) + ` "$@" ` + options + "; }\n"
+func (s Setup) rcloneFunction() string {
+	return "rclone() { LD_LIBRARY_PATH= " + quote.Shell(s.Rclone) + ` "$@"; }` + "\n"
 }
 
-// uploadFunctions returns uploadFunction with what it needs.
-func (s Setup) uploadFunctions() string {
-	return "spool=" + quote.Shell(s.RunDir) + "\n" + s.rcloneFunction(briefRequests) + uploadFunction
-}
-
-// put stores a small object.
+// put stores a small object. It goes through a file without a name, so a killed script leaves nothing.
+//
+// rclone's rcat cannot replace that. From 1.67 on, it sends no Content-MD5 with IGNORE_CHECKSUM. Without that variable, 1.60
+// deletes an object whose ETag is not its sum.
 func (r rclone) put(ctx context.Context, name, text string) error {
-	cmd := r.command("-ec", r.uploadFunctions()+`upload "$1" cat`, "sh", r.object(name))
+	const script = `part=$(mktemp "$0/upload.XXXXXXXX"); exec 3>"$part" 4<"$part"; rm "$part"; cat >&3; exec "$@"`
+	cmd := r.brief("-ec", script, r.RunDir, r.Rclone, "copyto", "--copy-links", "--no-check-dest", "/dev/fd/4", r.object(name))
 	cmd.Path = "/bin/sh"
 	cmd.Stdin = []byte(text)
 	_, err := r.run(ctx, shortTimeout, cmd)

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/backup/archiver"
 	"github.com/gausskit/gausskit/internal/backup/dssdb"
 	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/format/quote"
@@ -45,7 +46,8 @@ type Setup struct {
 	User            *command.User // of the server; it runs everything that touches the repository
 	Env             []string      // of the server
 
-	Storage *dssdb.Storage // nil unless the database is on shared storage
+	Archiver archiver.Command // archives the WAL of openGauss; may be zero
+	Storage  *dssdb.Storage   // nil unless the database is on shared storage
 }
 
 // Tool runs a backup program on one cluster's part of a repository.
@@ -162,31 +164,9 @@ func (s Setup) Archive() (string, error) {
 	return strings.TrimSuffix(name+"-"+string(id), "-"), err
 }
 
-// scriptHead begins a script, and sets its variable "archive" to the system identifier.
-func (s Setup) scriptHead() string {
-	return "# gausskit writes this file from backupRepository in the member file.\nset -eu\n" +
-		"archive=$(od -An -N8 -tu8 " + quote.Shell(s.controlFile()) + ")\narchive=${archive##* }\n" + s.permitFunction()
-}
-
-// errorFile is the file in the run directory with the output of the last archive command, if that has failed.
-const errorFile = "archive-error"
-
-// scriptTail ends a script. It calls the script's function "run", and keeps errorFile current.
-func (s Setup) scriptTail() string {
-	return "error=" + quote.Shell(filepath.Join(s.RunDir, errorFile)) + `
-set +e
-output=$(set -e; run "$@" 2>&1)
-status=$?
-[ $status != 0 ] || { rm -f "$error"; exit 0; }
-printf '%s\n' "$output" | tee "$error" >&2
-[ $status != ` + restore.ExitArchiveNotReady + ` ] || exit $status
-exit 1
-`
-}
-
 // ArchiveError returns why the last archive command has failed, or nil.
 func (s Setup) ArchiveError() error {
-	text, _ := os.ReadFile(filepath.Join(s.RunDir, errorFile)) // usually absent
+	text, _ := os.ReadFile(filepath.Join(s.RunDir, archiver.ErrorFile)) // usually absent
 	if cause := explain(string(text)); cause != "" {
 		return errors.New("cannot archive WAL: " + cause)
 	}

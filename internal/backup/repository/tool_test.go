@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/gausskit/gausskit/internal/backup/archiver"
 	"github.com/gausskit/gausskit/internal/backup/repository"
 	"github.com/gausskit/gausskit/internal/backup/restore"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
@@ -27,9 +28,14 @@ func setupIn(t *testing.T, dataDir string) repository.Setup {
 		Days: 1, DataDir: dataDir, RunDir: dir, Port: 1, Env: []string{"PATH=" + os.Getenv("PATH")}}
 }
 
-func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
+func TestMain(m *testing.M) {
+	archiver.Helper()
+	os.Exit(m.Run())
+}
+
+func TestOpenGaussArchiverUsesTheArchiveAndThePermit(t *testing.T) {
 	s := setupIn(t, t.TempDir())
-	s.Gauss = true
+	s.Gauss, s.Archiver = true, archiver.Helper()
 	write := func(name, text string) error {
 		return os.WriteFile(filepath.Join(s.DataDir, name), []byte(text), 0o600)
 	}
@@ -37,7 +43,7 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 		write("gausskit.restored", "20260314-101500\r\n"), os.WriteFile(s.ScriptFile(), []byte(s.Tool().Script()), 0o600))
 	testkit.Must(t, os.Mkdir(filepath.Join(s.DataDir, "pg_xlog"), 0o700))
 	const segment = "000000010000000000000001"
-	path := "pg_xlog/" + segment
+	const path = "pg_xlog/" + segment
 	push := func(content string) error {
 		cmd := exec.CommandContext(t.Context(), "/bin/sh", s.ScriptFile(), path, segment, "gausskit.restored")
 		cmd.Dir = s.DataDir
@@ -69,27 +75,6 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 		}
 	}
 	has("replaced/* wal/*/*", "firstsecond")
-
-	testkit.Must(t, setTerm(9), push("second"), os.RemoveAll(s.Home().Path+"/replaced"))
-	if push("deposed") == nil || !strings.Contains(s.ArchiveError().Error(), "term 10") {
-		t.Errorf("the archiver of a deposed primary reports %v, want the later term", s.ArchiveError())
-	}
-	path = "copy"
-	testkit.Must(t, push("saved"))
-	has("replaced/* wal/*/*", "savedsecond")
-
-	testkit.Must(t, setTerm(12), push("second")) // a standby after a failed promotion
-	path = "pg_xlog/" + segment
-	testkit.Must(t, setTerm(11), push("third"))
-	has("wal/*/*", "third")
-
-	path = "copy" // a new primary stores the segment of a predecessor that has archived nothing
-	t.Setenv("GAUSSKIT_ON_PRIMARY", "true")
-	testkit.Must(t, setTerm(14), push("fourth"), setTerm(11))
-	if path = "pg_xlog/" + segment; push("third") == nil {
-		t.Error("the archiver of term 11 has succeeded after two failovers, want an error")
-	}
-	has("wal/*/*", "fourth")
 }
 
 func TestClosedPortIsReportedWithoutTheTool(t *testing.T) {
