@@ -46,6 +46,9 @@ func (co *copier) copy(ctx context.Context, spec ha.RejoinSpec, why error) error
 	} else if err != nil {
 		return err
 	}
+	if err := tablespace.CheckCreatable(spaces.Dirs); err != nil {
+		return err
+	}
 	volumes := append([]string{co.cfg.DataDir}, spaces.Dirs...)
 	attempt := copycheck.Describe(ctx, spec, volumes...)
 	state, err := co.dir.State()
@@ -76,7 +79,7 @@ func (co *copier) copy(ctx context.Context, spec ha.RejoinSpec, why error) error
 	}
 	attempt.Free = copycheck.FreeSpace(volumes...)
 	if err := co.pacer.Note(attempt, err, time.Since(began), time.Now()); err != nil {
-		return errors.Join(err, why)
+		return copycheck.WithReason(err, why)
 	}
 	return nil
 }
@@ -243,8 +246,10 @@ func (co *copier) runBuild(ctx context.Context, o BuildOptions) error {
 	if r.output == "" {
 		return err
 	}
-	if cause := copycheck.LastingCause(r.output); err != nil && cause != "" { // the last line of gs_ctl names no cause
-		err = fmt.Errorf("%w: %s", err, cause)
+	if err != nil && copycheck.LastingCause(err.Error()) == "" { // the pacer looks for such a cause in the error
+		if cause := copycheck.LastingCause(r.output); cause != "" {
+			err = fmt.Errorf("%w: %s", err, cause)
+		}
 	}
 	if werr := co.dir.Write(co.dir.RunPath(buildLog), []byte(r.output)); werr != nil {
 		co.log.Warn("cannot save the output of gs_ctl build", zap.Error(werr))

@@ -4,6 +4,7 @@
 package opengauss
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -141,8 +142,11 @@ func (t *Tool) do(ctx context.Context, c Command, args ...string) (Result, error
 	if c == CommandBuild {
 		r.output = out.Stdout + out.Stderr
 	}
-	// The loader, and programs that gs_ctl starts, report on standard error.
-	if cause := whyFailed(out.Stderr); r.Outcome == Failed && cause != "" && !strings.Contains(r.Line, cause) {
+	if r.Outcome != Failed {
+		return r, r.Err()
+	}
+	// The line with the outcome is often only a summary. The loader, and programs that gs_ctl starts, report on standard error.
+	if cause := cmp.Or(excerpt.Cause(out.Stdout, out.Stderr), whyFailed(out.Stderr)); cause != "" && !strings.Contains(r.Line, cause) {
 		r.Line = strings.TrimPrefix(r.Line+"; "+cause, "; ")
 	}
 	return r, r.Err()

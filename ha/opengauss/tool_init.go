@@ -86,16 +86,17 @@ func secretFile(s Secret, dir string, owner atomicfile.Owner) (string, error) {
 // whyFailed returns the output line that explains why a program failed. It is not the last line,
 // because hints and cleanup messages follow it.
 func whyFailed(text string) string {
-	for _, word := range []string{"invalid value for parameter", "unrecognized configuration parameter", "syntax error in file",
-		"is outside the valid range", "requires a Boolean value", "requires a numeric value", "FATAL:", "PANIC:", "ERROR:", "could not",
-		"fail", " is invalid", "is not ", "must contain", "unrecognized", "mandatory", "no data directory"} {
+	if cause := excerpt.Cause(text); cause != "" {
+		return cause
+	}
+	for _, word := range []string{"could not", "fail", " is invalid", "is not ", "must contain", "unrecognized", "mandatory", "no data directory"} {
 		for line := range strings.Lines(text) {
-			if strings.Contains(line, word) {
+			if strings.Contains(line, word) && !excerpt.IsNoise(line) {
 				return strings.TrimSpace(line)
 			}
 		}
 	}
-	return excerpt.LastLine(text)
+	return excerpt.LastLineExcept(excerpt.IsNoise, text)
 }
 
 // ControlData reads the control file. It needs no server.

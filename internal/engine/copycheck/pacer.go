@@ -119,6 +119,14 @@ func (p *Pacer) refusal() error {
 	return err
 }
 
+// WithReason adds to the failure of a copy why the copy was needed, which may be nil.
+func WithReason(err, why error) error {
+	if why == nil {
+		return err
+	}
+	return fmt.Errorf("%w (the copy is needed because: %w)", err, why)
+}
+
 // The programs report system errors only as text, in the C locale.
 var ( // read-only
 	spaceErrors = []string{"No space left on device", "Disk quota exceeded"}
