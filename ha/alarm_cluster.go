@@ -16,13 +16,13 @@ import (
 // allAlarms about a member in downtime are left out.
 func (s *ClusterStatus) allAlarms() []Alarm {
 	var l alarmList
-	if s.Pause != nil && s.Pause.Stopped {
+	if s.traits().operation == operationStop {
 		s.stoppedAlarms(&l)
 		return l.sorted()
 	}
 	s.writeAlarms(&l)
 	s.clusterAlarms(&l)
-	s.Group.alarms(&l, s.awaitsFirstElection())
+	s.Group.alarms(&l, s.awaitsFirstElection() || l.has(AlarmStarting))
 	s.Backups.Failed.alarms(&l)
 	if s.Source != nil {
 		s.Source.alarms(&l)
@@ -65,7 +65,8 @@ func (s *ClusterStatus) candidateAlarm(l *alarmList) {
 	waiting := true // whether the members are only waiting for a data copy; a separate alarm reports that
 	for i := range s.Members {
 		m := &s.Members[i]
-		lastResort := s.Failover != nil && s.Failover.LastResort && s.Failover.Successor == m.Name
+		f := cmp.Or(s.Failover, &FailoverForecast{})
+		lastResort := (f.LastResort || f.Despite != "") && f.Successor == m.Name
 		switch {
 		case m.Name == s.Primary:
 			continue

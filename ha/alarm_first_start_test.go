@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/hatest"
 )
 
 // withCopy sets how long each member's copy takes, and its result.
@@ -96,4 +97,18 @@ func TestFirstStartThatCannotFinishIsCritical(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestFirstElectionOfAGroupIsNotCritical(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.servers = hatest.NewGroup("m1", "m2", "m3")
+		l.members(3, func(c *ha.Config) { *c = l.servers.Server(c.Name).Config("c1", l.store) })
+		l.pass(10 * time.Millisecond) // the members register
+		for began := time.Now(); !l.status().Writable; l.pass(10 * time.Millisecond) {
+			alarms := l.status().ActiveAlarms()
+			if (len(alarms) > 0 && alarms[0].Severity == ha.SeverityCritical) || time.Since(began) > time.Minute {
+				l.Fatalf("alarms after %v: %+v, want a leader and no critical alarm", time.Since(began), alarms)
+			}
+		}
+	})
 }

@@ -61,7 +61,7 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 		l.addMember(AlarmServerDown, m.Name, "its server is not running, because its data is not the cluster's; gausskit reinit --force %s moves that data aside and copies the primary's", m.Name)
 	case !m.Status.Running:
 		l.addMember(AlarmServerDown, m.Name, "its server is not running")
-	case m.Status.Streaming, m.Status.Writable && m.Status.State != StateShadow:
+	case m.Status.receivesWAL(), m.Status.Writable && m.Status.State != StateShadow:
 	case m.Status.State == StateShadow && m.Status.Role != RolePrimary:
 		l.addMember(AlarmNotStreaming, m.Name, "does not stream from the primary")
 	case m.Name == s.Primary || !s.Writable || s.primaryStale():

@@ -78,7 +78,7 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 		planned = s.Reign.handsOver() || s.createsFirstStandbys()
 	case m.Status.State == StateDemoting:
 		text, planned = steppingDownText(m.Name), m.Status.problemCode() != cause.ActionFailed // earlier releases report a failed stop only this way
-	case s.Pause != nil && s.Pause.Upgrade:
+	case s.traits().operation == operationUpgrade:
 		text = fmt.Sprintf("%s on %s: %s", blockedText, m.Name, upgradeStopsServer)
 	default:
 		unresponsive := m.Status.Role == RoleUnknown // the member's problem has its own alarm
@@ -128,14 +128,22 @@ func (s *ClusterStatus) withinGrace() bool {
 // starting reports whether a new cluster is still setting up its first primary, and no member has
 // reported a problem that prevents this.
 func (s *ClusterStatus) starting() bool {
-	pastFirstPromotion := s.Term > 1 || s.Reign.Promoted || s.Reign.Released || s.Writable
-	if pastFirstPromotion || s.Pause != nil {
+	if s.traits().operation != operationFirstStart || s.Writable || s.Pause != nil {
 		return false
 	}
 	return !slices.ContainsFunc(s.Members, func(m MemberReport) bool {
 		critical := func(w Warning) bool { return w.Code.Severity() == SeverityCritical }
-		return !m.Alive || m.Status.Problem != "" || slices.ContainsFunc(m.Status.Warnings.List(), critical)
+		hasProblem := m.Status.Problem != "" && !s.awaitsFounder(&m.Status)
+		return !m.Alive || hasProblem || slices.ContainsFunc(m.Status.Warnings.List(), critical)
 	})
+}
+
+// awaitsFounder reports whether a member's problem is only that the first member of its group does not lead yet.
+func (s *ClusterStatus) awaitsFounder(m *MemberStatus) bool {
+	if s.Group == nil || !oneOf(m.ProblemCode, cause.NoLeader, cause.AwaitsCopy) {
+		return false
+	}
+	return s.SystemID == "" || (s.Group.Minority != nil && s.Group.Minority.Founding)
 }
 
 // servedByStandbys reports whether enough standbys stream from the primary in quorum mode to
@@ -194,7 +202,7 @@ func (s *ClusterStatus) noPrimaryCause() string {
 		return last + "; no manager is connected to the store"
 	case s.Request != nil:
 		return fmt.Sprintf("%s; a %s is in progress%s", last, s.Request.Kind, s.electionProblem())
-	case s.Pause != nil && s.Pause.Starting:
+	case s.traits().operation == operationStart:
 		return last + s.startingCause()
 	case s.Pause != nil:
 		return last + "; automatic failover is paused: run gausskit resume or gausskit failover"

@@ -82,6 +82,8 @@ type commitMonitor struct {
 	lock      leaderLock
 	jobStatus jobStatus
 	warnings  warner
+
+	stream *walStreamState
 }
 
 // check raises and clears the warnings that clients cannot commit.
@@ -155,7 +157,7 @@ func (cm *commitMonitor) blockedWarning() Warning {
 	if cm.awaitsStandbys() {
 		tookOver := cm.c.Reign.handsOver() && cm.now.Sub(cm.since) < plannedGrace
 		expected := tookOver || cm.FirstCopyAt != 0
-		w.ProblemCode, w.Transient = cause.AwaitsStandbys, w.Transient || expected || cm.set.Durability.Degrade != 0
+		w.ProblemCode, w.Transient = cause.AwaitsStandbys, w.Transient || expected || cm.c.traits().degrade != 0
 	}
 	return w
 }
@@ -163,11 +165,18 @@ func (cm *commitMonitor) blockedWarning() Warning {
 // primaryLostAt estimates when the primary was lost, given that the loss was detected just now. If
 // the lease has expired, the loss happened well before now. The next primary inherits this time, so
 // the alarm stays active if that primary cannot commit either.
+//
+// A lease can also be revoked, so the estimate is never earlier than the last sign of the primary. An engine that does
+// not time its stream's silence gives no such sign, which matters only where a survivor revokes the lease of a fenced host.
 func (cm *commitMonitor) primaryLostAt() Instant {
-	if r := &cm.c.Reign; cm.c.GrantRev == 0 && r.Promoted && !r.Released && !r.Quorum {
-		return max(cm.now.Add(cm.set.Heartbeat-cm.set.TTL), 1)
+	if r := &cm.c.Reign; cm.c.GrantRev != 0 || !r.Promoted || r.Released || r.Quorum {
+		return cm.now
 	}
-	return cm.now
+	v, lastRenewal := &cm.in.View, max(cm.now.Add(cm.set.Heartbeat-cm.set.TTL), 1)
+	if untimed := v.Obs.Streaming && v.Obs.Silent == 0; untimed && !v.StoreVoters.Fences {
+		return lastRenewal
+	}
+	return max(lastRenewal, cm.stream.upstreamAliveAt)
 }
 
 // lacksPrimary reports whether current records show that the cluster has lost its primary.
@@ -298,8 +307,8 @@ func (cm *commitMonitor) missingStandbys() string {
 		if m.Name == cm.in.Self.Name || (streams(o, m.Name) && !m.Status.DataCheck.NoSync) {
 			continue
 		}
-		states = append(states, string(m.Name)+" "+m.whyNotStreaming())
-		if m.Alive() && !m.Status.holdsRejoin() && m.Status.getsData() {
+		states = append(states, string(m.Name)+" "+m.whyNotConfirming())
+		if m.Alive() && !m.Status.holdsRejoin() && m.Status.getsData() && m.Status.ProblemCode != cause.UpstreamFailed {
 			fix = "wait for the copy"
 		}
 	}
@@ -317,13 +326,19 @@ func (cm *commitMonitor) missingStandbys() string {
 		streamingStandbys(o), o.Sync.K, display.OneLine(strings.Join(states, ", "), 300), fix)
 }
 
-// whyNotStreaming says in a few words why a member does not stream.
-func (m *Member) whyNotStreaming() string {
+// whyNotConfirming says in a few words why a member does not confirm commits.
+func (m *Member) whyNotConfirming() string {
 	switch {
 	case !m.Alive():
 		return "is down"
+	case m.Status.Tags.NeverSync, m.Status.Tags.Cascade:
+		return "is excluded by its tags"
+	case m.Down():
+		return "is in downtime"
 	case m.Status.holdsRejoin():
 		return "keeps its own data"
+	case m.Status.getsData() && m.Status.ProblemCode == cause.UpstreamFailed:
+		return "has failed to get its data"
 	case m.Status.getsData():
 		return "is still getting its data"
 	case m.Status.DataCheck.NoSync:

@@ -88,7 +88,7 @@ func connect(m *decisionMemory) (d decider) {
 	d.startup = startup{r, &m.startup, &m.session}
 	d.pledges = pledgeKeeper{r, &m.pledges, d.server, d.session, d.lock}
 	d.cascade = parentChooser{r, &m.cascade, d.stream}
-	d.commits = commitMonitor{r, &m.warnings.Commits, d.lock, d.jobStatus, d.warnings}
+	d.commits = commitMonitor{r, &m.warnings.Commits, d.lock, d.jobStatus, d.warnings, &m.stream}
 	d.recovery = storeRecovery{r, &m.recovery, d.server, d.store, d.session, d.lock, d.engine,
 		d.jobStatus, d.warnings, &m.promotion, &m.publisher, &m.remote, &m.rejoin, &m.startup}
 	d.takeOver = takeOverTracker{r, &m.takeOver}

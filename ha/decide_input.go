@@ -98,6 +98,7 @@ type View struct {
 
 	StoreVoters StoreVoters `json:"storeVoters,omitzero"` // see [Node.SetStoreVoters]
 	StoreHosts  StoreHosts  `json:"storeHosts,omitzero"`  // see [Node.SetStoreHosts]
+	Work        Work        `json:"work,omitzero"`        // see [Node.BeginWork]
 
 	HasClients bool `json:"hasClients,omitempty"` // clients take part in planned changes; see ActDrain
 

@@ -223,7 +223,7 @@ func (jb *memberJob) reinitDue() bool {
 		return false
 	}
 	me := jb.c.Member(jb.in.Self.Name)
-	return me.Order.Force || (me.Known && me.Status.Reinit && vouched(jb.c, me.Name))
+	return me.Order.Force || (me.Known && me.Status.Reinit && expendable(jb.c, me.Name))
 }
 
 // reply records the answer to the request that was addressed to this member.

@@ -72,6 +72,16 @@ func (d *decider) expireProblem() {
 	}
 }
 
+// earlierAttempt follows the failure of a rejoin while the next one makes progress.
+const earlierAttempt = " (in an earlier attempt; the next one is in progress)"
+
+// retriesRejoin reports whether the problem is the failure of an earlier attempt than the rejoin in progress, which has got further.
+func (d *decider) retriesRejoin() bool {
+	v := &d.in.View
+	gotFurther := v.Work != (Work{}) || v.Obs.Copy.Done > 0
+	return gotFurther && d.problemCode == cause.UpstreamFailed && d.inProgress(ActRejoin)
+}
+
 // problemCode returns the code of the problem that [Hold.problem] describes.
 func (h Hold) problemCode() string { return cmp.Or(holdCodes[h], cause.Election) }
 

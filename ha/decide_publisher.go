@@ -40,6 +40,8 @@ func (pb *publisher) publish(st MemberStatus, urgent bool) {
 	moved.Backlog = pb.published.Backlog
 	moved.Usage = pb.published.Usage
 	moved.Copy = pb.published.Copy
+	moved.Work = pb.published.Work
+	moved.Source.Safe = pb.published.Source.Safe
 	if moved == pb.published && !pb.statisticsDue() {
 		return
 	}

@@ -35,8 +35,11 @@ func (d *decider) status() MemberStatus {
 	st.QualifiedNames, st.CustomPolicy = s.CanQualify, s.CustomPolicy
 	st.ManagerVersion, st.EmbeddedStore = s.Version, s.EmbeddedStore
 	st.CanHalt, st.CanHaltAnyMode = s.CanHalt, s.CanHaltAnyMode
-	st.DataCheck = d.in.View.Obs.DataCheck
-	st.StoreVoters.Fences = d.in.View.StoreVoters.Fences
+	st.DataCheck, st.Work = d.in.View.Obs.DataCheck, d.in.View.Work
+	if d.retriesRejoin() {
+		st.Problem += earlierAttempt
+	}
+	st.StoreVoters = StoreVoters{Fences: d.in.View.StoreVoters.Fences, FenceTimeout: d.in.View.StoreVoters.FenceTimeout}
 	if d.state == StatePrimary { // a change of a standby's status would restart an election
 		st.StoreVoters = d.in.View.StoreVoters
 	}
@@ -105,6 +108,9 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	st.addProblem(cause.ServerNotTaken, s.problem(o))
 	if st.Unfit != "" && o.ProblemCode != cause.ReplayDelayed {
 		st.addProblem(cause.ServerUnfit, cannotLead+st.Unfit)
+	}
+	if withdrawn := o.DataCheck.Unfit == "" || o.DataCheck.IndexesOnly; withdrawn && o.Unfit != "" && st.Unfit == o.Unfit {
+		st.UnfitFor = o.UnfitFor
 	}
 	st.Unfit = cmp.Or(st.Unfit, o.DataCheck.Unfit) // not a Problem, because the check has its own alarms
 	if d.state == StateStandby && !s.Tags.Cascade {

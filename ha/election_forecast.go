@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/message/readiness"
+	"github.com/gausskit/gausskit/internal/pair/turns"
 )
 
 // FailoverForecast says what would happen if the primary failed now. It is the result of an election
@@ -21,6 +22,9 @@ type FailoverForecast struct {
 	Candidates []MemberID `json:"candidates,omitempty"`
 	// LastResort is true if the successor has damaged indexes, and would be promoted because no other member can be.
 	LastResort bool `json:"lastResort,omitempty"`
+	// Despite is any other defect that the successor's engine overlooks once no other member has been elected, such
+	// as paused replay; see [Observation].UnfitFor.
+	Despite string `json:"despite,omitempty"`
 	// Blockers lists the members that confirm commits, but cannot be promoted. If one of them has more WAL than
 	// all candidates when the primary fails, the failover needs an operator.
 	Blockers []MemberID `json:"blockers,omitempty"`
@@ -56,8 +60,10 @@ func (c *Cluster) forecast(primary *Member, wall int64, policy Policy) *Failover
 	}
 	o := previewOptions{wall: wall, policy: policy}
 	p, limit := c.previewElection(o), c.failoverLimit(c.Settings, wall)
-	if p.Chosen == "" && c.has((*Member).isLastResort) {
-		o.lastResort = true
+	for _, o.waited = range c.lastResortDelays() {
+		if p.Chosen != "" {
+			break
+		}
 		p = c.previewElection(o)
 	}
 	switch {
@@ -81,13 +87,17 @@ func (c *Cluster) forecast(primary *Member, wall int64, policy Policy) *Failover
 			Limited:  true,
 		}
 	}
-	if f := storeObstacle(primary, c.Member(p.Chosen)); f != nil {
+	if f := c.traits().storeObstacle(primary.Name, c.Member(p.Chosen)); f != nil {
 		return f
 	}
 	f := &FailoverForecast{Successor: p.Chosen, Lossless: p.Loss.Kind == LossSafe, Behind: p.Behind, DelaySeconds: limit.delay.Seconds()}
 	_, f.LossReason = p.lossOf(p.c.Member(p.Chosen))
-	f.LastResort, f.Blockers = c.Member(p.Chosen).isLastResort(), p.c.namesOf(p.mayBlock)
-	f.setBounds(&p, limit.delay)
+	successor := c.Member(p.Chosen)
+	f.LastResort, f.Blockers = successor.isLastResort(), p.c.namesOf(p.mayBlock)
+	if successor.Status.UnfitFor != 0 {
+		f.Despite = successor.Status.Unfit
+	}
+	f.setBounds(&p, limit.delay, successor.lastResortDelay())
 	if p.c.hidesPolicy(policy) {
 		f.setCandidates(&p)
 	}
@@ -98,7 +108,7 @@ func (c *Cluster) forecast(primary *Member, wall int64, policy Policy) *Failover
 // would exclude all others; see ReasonBehindSeen.
 func (p *preview) mayBlock(m *Member) bool {
 	counts := confirming(p.c.Rules) && p.final(m) && m.Status.Streaming && !m.cascades(p.c)
-	return counts && m.Name != p.Chosen && !m.couldLead(p.c) && !m.isLastResort()
+	return counts && m.Name != p.Chosen && !m.couldLead(p.c) && m.lastResortDelay() == 0
 }
 
 // setCandidates lists the members that an unknown policy could choose, and assumes the largest of their
@@ -137,9 +147,10 @@ const storeElection = 4 * time.Second
 const archiveAllowance = 10 * time.Second
 
 // setBounds adds to Settings.Bound the waits that depend on the cluster's state.
-func (f *FailoverForecast) setBounds(p *preview, delay time.Duration) {
+func (f *FailoverForecast) setBounds(p *preview, delay, lastResort time.Duration) {
 	c, set := p.c, p.set
-	set.Durability.Quorum = c.Reign.Quorum // the mode in effect
+	t := c.traits().afterPromotion()
+	set.Durability.Quorum = t.quorum
 	bound, confirmers := set.Bound(), syncMembers{c: c, me: p.Chosen, slow: true}
 	var replay, retries time.Duration
 	confirming := 0
@@ -148,7 +159,7 @@ func (f *FailoverForecast) setBounds(p *preview, delay time.Duration) {
 		if m.Name == p.Chosen || confirmers.has(m) {
 			replay = max(replay, m.Status.RecoveryTime)
 		}
-		if confirmers.has(m) && m.Status.Streaming && !m.warns(readiness.DetachBlocked) {
+		if confirmers.has(m) && m.Status.receivesWAL() && !m.warns(readiness.DetachBlocked) {
 			confirming++
 		}
 		if m.Alive() && m.warns(readiness.PromotionBlocked) { // it may be elected first
@@ -157,24 +168,27 @@ func (f *FailoverForecast) setBounds(p *preview, delay time.Duration) {
 	}
 	seconds := func(d time.Duration) float64 { return math.Ceil((d + replay + retries + archiveAllowance).Seconds()) }
 	f.SwitchoverSeconds = seconds(bound.Switchover.Total())
-	if confirming < set.Durability.K {
-		if set.Durability.Degrade == 0 {
-			return
-		}
-		delay += set.Durability.Degrade
+	switch t.commitsWith(confirming) {
+	case commitsBlock:
+		return
+	case commitsDegrade:
+		delay += t.degrade
 	}
 	if !f.Lossless && c.has(p.mayHaveMoreWAL) {
 		delay += set.PromoteLimit
 	}
-	if f.LastResort {
-		delay += readiness.LastResortDelay + bound.NodeCrash.Decide // the first election fails
+	if lastResort != 0 {
+		delay += lastResort + bound.NodeCrash.Decide // the first election fails
 	}
 	if c.Reign.FailSafe != nil {
 		delay += set.TTL // the members' pledges must expire
 	}
-	if !c.Reign.Quorum {
+	if !t.quorum {
 		bound.NodeCrash.Detect += set.TTL // if the host also ran etcd's leader, the next leader restarts the lease
 	}
 	bound.NodeCrash.Detect += storeElection
+	if timeout := c.Member(p.Chosen).fenceTimeout(); timeout != 0 { // the store stops until the host is off
+		bound.NodeCrash.Detect += turns.Latest(timeout)
+	}
 	f.HostLostSeconds, f.ServerKilledSeconds = seconds(bound.NodeCrash.Total()+delay), seconds(bound.ServerCrash.Total()+delay)
 }

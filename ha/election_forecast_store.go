@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/display"
 )
@@ -20,6 +21,8 @@ type StoreVoters struct {
 	Down string `json:"down,omitempty"` // those that do not take part in the store
 	// Fences is described at [Node.SetStoreFences]. Standbys report it too.
 	Fences bool `json:"fences,omitempty"`
+	// FenceTimeout is described at [Node.SetStoreFenceTimeout]. Standbys report it too.
+	FenceTimeout time.Duration `json:"fenceTimeout,omitempty"`
 }
 
 // SetStoreVoters reports the voters of a store that runs on the members' hosts, and those of them that are down. A
@@ -31,34 +34,40 @@ func (n *Node) SetStoreVoters(all, down []MemberID) {
 	join := func(names []MemberID) string {
 		return strings.Join(slices.Sorted(slices.Values(display.Strings(names))), ",")
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if next := (StoreVoters{All: join(all), Down: join(down), Fences: n.mu.voters.Fences}); next != n.mu.voters {
-		n.mu.voters = next
-		n.signalReport()
-	}
+	n.changeVoters(func(v *StoreVoters) { v.All, v.Down = join(all), join(down) })
 }
 
 // SetStoreFences reports whether this member's host would keep a store of two voters running after the loss of the other
 // host, by fencing it. Like [Node.SetStoreVoters], it affects only the forecast.
 func (n *Node) SetStoreFences(fences bool) {
+	n.changeVoters(func(v *StoreVoters) { v.Fences = fences })
+}
+
+// SetStoreFenceTimeout reports the timeout of the device with which this member would fence the other voter; see
+// [Node.SetStoreFences]. The forecast derives from it when a host that hangs is powered off.
+func (n *Node) SetStoreFenceTimeout(timeout time.Duration) {
+	n.changeVoters(func(v *StoreVoters) { v.FenceTimeout = timeout })
+}
+
+func (n *Node) changeVoters(change func(*StoreVoters)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if fences != n.mu.voters.Fences {
-		n.mu.voters.Fences = fences
+	old := n.mu.voters
+	change(&n.mu.voters)
+	if n.mu.voters != old {
 		n.signalReport()
 	}
 }
 
 // storeObstacle returns the forecast if the successor would have no store after the loss of the primary's host, and otherwise nil.
-func storeObstacle(primary, successor *Member) *FailoverForecast {
+func (t traits) storeObstacle(primary MemberID, successor *Member) *FailoverForecast {
 	switch {
 	case successor.Status.StoreVoters.Fences:
 		return nil
-	case primary.Status.StoreVoters.Fences:
+	case t.voters.Fences:
 		return &FailoverForecast{Obstacle: fmt.Sprintf("%s could not run the store alone: its node is not a voter yet, or its member file has no fence device", successor.Name)}
 	}
-	return primary.Status.StoreVoters.without(primary.Name)
+	return t.voters.without(primary)
 }
 
 // storeVoters returns what the program has reported with SetStoreVoters.
@@ -70,10 +79,7 @@ func (n *Node) storeVoters() StoreVoters {
 
 // without returns the forecast if the store would lose its majority together with the primary's host, and otherwise nil.
 func (v StoreVoters) without(primary MemberID) *FailoverForecast {
-	split := func(list string) []MemberID {
-		return convert(strings.FieldsFunc(list, func(r rune) bool { return r == ',' }), func(s string) MemberID { return MemberID(s) })
-	}
-	all, down := split(v.All), split(v.Down)
+	all, down := v.all(), v.down()
 	left := slices.DeleteFunc(slices.Clone(all), func(m MemberID) bool { return m == primary || slices.Contains(down, m) })
 	if len(all) == 0 || len(left) > len(all)/2 {
 		return nil

@@ -63,3 +63,21 @@ func TestForecastWithAFullStore(t *testing.T) {
 		t.Errorf("forecast = %+v with the alarms %q, want no successor, and store-full as the only alarm about that", s.Failover, s.Alarms())
 	}
 }
+
+func TestForecastForTwoHostsFollowsTheirTurns(t *testing.T) {
+	forecast := func(timeout time.Duration) ha.ClusterStatus {
+		c := led(2, rule("m1", 1, "m2"))
+		c.Settings = ha.Settings{Durability: ha.Durability{K: 1, Degrade: time.Second}, TTL: 15 * time.Second, Heartbeat: time.Second}
+		for i := range c.Members {
+			s := &c.Members[i].Status
+			s.RecoveryTime, s.StoreVoters = 10*time.Millisecond, ha.StoreVoters{All: "m1,m2", Fences: true, FenceTimeout: timeout}
+		}
+		return ha.StatusOf("c1", c)
+	}
+	if o := forecast(15 * time.Second).ExpectedOutage; o.HostLostSeconds != 2.85 || o.HostHungSeconds != 24.6 {
+		t.Errorf("outage = %+v, want 2.85 s after a power loss, and 24.6 s after a hang", o)
+	}
+	if s := forecast(5 * time.Minute); s.Failover.HostLostSeconds < s.ExpectedOutage.HostHungSeconds+300 {
+		t.Errorf("the bound is %v s, want the %v s of a hang and the device's timeout", s.Failover.HostLostSeconds, s.ExpectedOutage.HostHungSeconds)
+	}
+}

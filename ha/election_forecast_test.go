@@ -32,6 +32,7 @@ func TestForecast(t *testing.T) {
 	damagedIndex := func(s *ha.MemberStatus) {
 		s.Unfit, s.DataCheck = "damaged", ha.DataCheck{State: ha.DataCheckFailed, Unfit: "damaged", IndexesOnly: true}
 	}
+	replayPaused := func(s *ha.MemberStatus) { s.Unfit, s.UnfitFor = "replay is paused", 15*time.Second }
 	bothMustConfirm := func(c *ha.Cluster) {
 		c.Settings.Durability, c.Reign.Quorum = ha.Durability{K: 2, Quorum: true}, true
 		rule("m1", 2, "m2", "m3")(c)
@@ -65,6 +66,9 @@ func TestForecast(t *testing.T) {
 		{name: "expired failovers", records: led(3, failedOver(randomWall-int64(time.Hour), 3)), successor: "m2", reason: "asynchronous"},
 		{name: "damaged index", records: led(3, confirmedByBoth, of("m2", damagedIndex)), successor: "m3"},
 		{name: "last resort", records: led(3, confirmedByBoth, of("m2", damagedIndex), of("m3", damagedIndex)), successor: "m2"},
+		{name: "paused replay", records: led(3, confirmedByBoth, of("m2", replayPaused)), successor: "m3"},
+		{name: "paused replay on both", records: led(3, confirmedByBoth, of("m2", replayPaused), of("m3", replayPaused)), successor: "m2"},
+		{name: "the last resort with the shorter delay", records: led(3, confirmedByBoth, of("m2", replayPaused), of("m3", damagedIndex)), successor: "m3"},
 		{name: "last resort that is unfit too", records: led(2, of("m2", damagedIndex), of("m2", func(s *ha.MemberStatus) { s.Unfit = "paused" })), alarm: ha.AlarmNoCandidate},
 		{name: "promotable cascade standby", records: led(2, of("m2", promotable)), successor: "m2", reason: "asynchronous"},
 		{name: "cascade standby that sorts first", records: led(2, of("m2", promotable), func(c *ha.Cluster) {

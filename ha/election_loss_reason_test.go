@@ -21,8 +21,8 @@ func TestTermRecordsItsCauseAndLossReason(t *testing.T) {
 		cause, why string
 		reason     ha.LossReason
 	}{
-		"asynchronous": {func(*ha.Cluster) {}, "failover", "m1: its manager's lease expired", "asynchronous"},
-		"unconfirmed":  {func(c *ha.Cluster) { rule("m1", 0)(c); confirmedByBoth(c) }, "failover", "m1: its manager's lease expired", "unconfirmed-commits"},
+		"asynchronous": {func(*ha.Cluster) {}, "failover", "m1: its manager lost its lease", "asynchronous"},
+		"unconfirmed":  {func(c *ha.Cluster) { rule("m1", 0)(c); confirmedByBoth(c) }, "failover", "m1: its manager lost its lease", "unconfirmed-commits"},
 		"network outage": {reign(func(r *ha.Reign) { r.Released, r.Exact, r.End, r.Failure = true, true, 0x5000, ha.FailureLease }),
 			"failover", "m1: it could not renew its lease in time", ""},
 		"reboot": {reign(func(r *ha.Reign) { r.Holder = "m2" }), "re-elected", "m2: its host or manager was restarted", ""},

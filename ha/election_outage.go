@@ -14,6 +14,9 @@ import (
 type ExpectedOutage struct {
 	HostLostSeconds     float64 `json:"hostLostSeconds,omitempty"`     // the server and its manager fail together
 	ServerKilledSeconds float64 `json:"serverKilledSeconds,omitempty"` // the server crashes, and its manager keeps running
+	// HostHungSeconds is set for two hosts with fence devices, where a host that hangs must be powered off first.
+	// HostLostSeconds then applies to a power loss.
+	HostHungSeconds float64 `json:"hostHungSeconds,omitempty"`
 }
 
 // outlook returns the input of the estimates, given the primary's RecoveryTime.
@@ -25,16 +28,17 @@ func (c *Cluster) outlook(restart time.Duration) *outage.Cluster {
 		return attached && m.Alive() && !m.cascades(c)
 	}
 	leads := func(m *Member) bool { return follows(m) && m.couldLead(c) && !m.Status.Lags && m.Status.Short == 0 }
-	primary := c.Member(c.Reign.Holder)
+	primary, t := c.Member(c.Reign.Holder), c.traits()
 	out := &outage.Cluster{
 		Gauss:   primary != nil && primary.Status.ServerProduct == "openGauss",
 		Restart: restart, Paused: c.Paused(), Elects: !c.Paused() && !set.Approve && rulesHold(c.Rules, c.Members, leads),
-		Lossless: !asynchronous(c.Rules), Quorum: c.Reign.Quorum, K: set.Durability.K, Degrade: set.Durability.Degrade,
+		Lossless: !asynchronous(c.Rules), Quorum: t.quorum, K: t.k, Degrade: t.degrade,
 		LimitSet: c.Settings.RestartLimit != 0, RestartLimit: set.RestartLimit,
 		SuspectAfter: set.SuspectAfter, ElectionWait: set.ElectionWait, TTL: set.TTL, Heartbeat: set.Heartbeat,
 	}
 	for i := range c.Members {
 		if m := &c.Members[i]; follows(m) {
+			out.FenceTimeout = max(out.FenceTimeout, m.fenceTimeout())
 			out.Standbys = append(out.Standbys, outage.Standby{
 				Replay:   m.Status.RecoveryTime,
 				Leads:    leads(m),
@@ -51,7 +55,7 @@ func (c *Cluster) expectedOutage(primary *Member, wall int64) *ExpectedOutage {
 	if !primary.Alive() || !s.Writable || !oneOf(s.State, StatePrimary, StateLeading) || s.RecoveryTime == 0 {
 		return nil
 	}
-	var hostLost, serverKilled time.Duration
+	var hostLost, hostHung, serverKilled time.Duration
 	switch a := c.Settings.Arbitration; {
 	case a.hasGroup():
 		hostLost = c.groupOutage(primary)
@@ -62,11 +66,12 @@ func (c *Cluster) expectedOutage(primary *Member, wall int64) *ExpectedOutage {
 	default:
 		o := c.outlook(s.RecoveryTime)
 		hostLost, serverKilled = o.HostLost(s.Usage.Connections), o.ServerKilled(s.Usage.Connections)
+		hostHung = o.HostHung(s.Usage.Connections)
 	}
 	if hostLost == 0 && serverKilled == 0 {
 		return nil
 	}
-	return &ExpectedOutage{outage.Seconds(hostLost), outage.Seconds(serverKilled)}
+	return &ExpectedOutage{outage.Seconds(hostLost), outage.Seconds(serverKilled), outage.Seconds(hostHung)}
 }
 
 // groupOutage returns how long a DCF group would need to replace its leader, or 0 if the other nodes are no majority.
@@ -109,7 +114,12 @@ func (e *ExpectedOutage) given(f *FailoverForecast) *ExpectedOutage {
 	case f.Successor == "":
 		return &ExpectedOutage{ServerKilledSeconds: e.ServerKilledSeconds}
 	}
-	return &ExpectedOutage{e.HostLostSeconds + f.DelaySeconds, e.ServerKilledSeconds}
+	delayed := *e
+	delayed.HostLostSeconds += f.DelaySeconds
+	if e.HostHungSeconds != 0 {
+		delayed.HostHungSeconds += f.DelaySeconds
+	}
+	return &delayed
 }
 
 // sitsOut reports whether a member is the primary that has just crashed, and needs a long recovery to

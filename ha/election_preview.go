@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/message/readiness"
@@ -25,7 +26,7 @@ type previewOptions struct {
 	policy  Policy
 	wall    int64
 
-	lastResort bool // members with damaged indexes take part
+	waited time.Duration // members take part if their lastResortDelay is no longer than this
 }
 
 func (c *Cluster) previewElection(o previewOptions) preview {
@@ -62,7 +63,7 @@ func (c *Cluster) afterPrimaryStops(o previewOptions) *Cluster {
 		case holder && m.Alive():
 			next.Reign.Released = true
 		}
-		if o.lastResort && m.isLastResort() {
+		if delay := m.lastResortDelay(); delay != 0 && delay <= o.waited {
 			m.Status.Unfit = ""
 		}
 	}
@@ -85,6 +86,25 @@ func (c *Cluster) afterPrimaryStops(o previewOptions) *Cluster {
 		}
 	}
 	return &next
+}
+
+// lastResortDelay returns how long after the loss of the primary an unfit member takes part in an election anyway, or 0.
+func (m *Member) lastResortDelay() time.Duration {
+	if m.isLastResort() {
+		return readiness.LastResortDelay
+	}
+	return m.Status.UnfitFor
+}
+
+// lastResortDelays returns the members' distinct delays, shortest first.
+func (c *Cluster) lastResortDelays() (delays []time.Duration) {
+	for i := range c.Members {
+		if delay := c.Members[i].lastResortDelay(); delay != 0 {
+			delays = append(delays, delay)
+		}
+	}
+	slices.Sort(delays)
+	return slices.Compact(delays)
 }
 
 // wouldReport reports whether a member's status shows that it could report its final position now; see

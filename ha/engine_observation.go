@@ -92,6 +92,9 @@ type Observation struct {
 	// replay is paused or max_connections is lower than its WAL requires. It is empty if no
 	// obstacle is known.
 	Unfit string `json:"unfit,omitempty"`
+	// UnfitFor is set if the engine withdraws Unfit once the server has had no upstream for this long, so that it is
+	// promoted as a last resort. Only the forecast uses it.
+	UnfitFor time.Duration `json:"unfitFor,omitempty"`
 	// NeedsRestart is true if a standby receives WAL but cannot apply it until the server is
 	// restarted. Rejoin performs that restart.
 	NeedsRestart bool `json:"needsRestart,omitempty"`

@@ -105,7 +105,7 @@ func spared(c *Cluster, name MemberID) bool {
 	case ArbitrationStorage:
 		return true // the member has no data of its own
 	}
-	return vouched(c, name) || confirmed(c, name)
+	return expendable(c, name) || confirmed(c, name)
 }
 
 // judgeLead returns why the database could not make a member its primary in place of the current one, or

@@ -316,6 +316,11 @@ func (rc *remoteCluster) absorbSeek(o *Outcome) {
 	s.LookedAt, s.AskAt = o.Began, rc.now.Add(every)
 	if s.Best.Writable {
 		s.Told = s.Best
+		if rc.state == StateMainStandby {
+			rc.noteAnswer(o.Began)
+		} else {
+			s.Awaited, s.Safe = sourceMark{}, sourceMark{}
+		}
 	} else if stay {
 		s.Best = Peer{Address: s.Told.Address}
 	}
@@ -381,14 +386,21 @@ func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, 
 	return best, far, alien && far.Address == ""
 }
 
+// followed returns the address of the server from which this member streams.
+func (rc *remoteCluster) followed() string {
+	s, o := &rc.source, &rc.in.View.Obs
+	if o.Storage != nil && o.Streaming && s.Best.Writable { // the server finds the other cluster's primary by itself
+		return s.Best.Address
+	}
+	return o.Address
+}
+
 // sourceStatus returns what a main standby publishes about the other cluster.
 func (rc *remoteCluster) sourceStatus() SourceStatus {
 	s, o := &rc.source, &rc.in.View.Obs
-	followed := o.Address
-	if o.Storage != nil && o.Streaming && s.Best.Writable { // the server finds the other cluster's primary by itself
-		followed = s.Best.Address
-	}
+	followed := rc.followed()
 	st := SourceStatus{Address: followed, Writable: s.Best.Writable && followed == s.Best.Address, Timeline: s.Told.Timeline, LSN: s.Told.LSN, Lost: s.LostWall}
+	st.Safe = rc.safeWall()
 	if o.LSN >= s.Told.LSN || s.EvenAt == 0 {
 		s.EvenAt = max(s.LookedAt, 1)
 	}

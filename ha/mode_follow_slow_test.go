@@ -76,3 +76,44 @@ func TestMainStandbyKeepsASlowPrimary(t *testing.T) {
 		})
 	}
 }
+
+func TestSafeTimeIsThatOfTheLastAnswerWhoseWALHasArrived(t *testing.T) {
+	const primary = "far-1:5432"
+	in := idlePrimary()
+	c, o, m := in.View.Cluster, &in.View.Obs, &in.Machine
+	c.FollowingRev, c.Following = 65, ha.Following{Source: ha.Source{Cluster: "far", Addresses: []string{primary}}}
+	c.Reign.Main, c.Reign.Promoted = true, false
+	in.Self.CanSeek, m.State = true, ha.StateMainStandby
+	o.Role, o.Writable = ha.RoleStandby, false
+	o.Address, o.Streaming = primary, true // as long as the receiver has not timed out
+	began, start := in.View.Wall, *m
+	for second, step := range []struct {
+		answer, has ha.LSN // the answer is 0 if the query fails
+		safe        int    // in seconds; -1 if unknown
+	}{
+		{0x6000, 0x5000, -1},
+		{0x7000, 0x6000, 0},
+		{0x8000, 0x6000, 0},
+		{0x9000, 0x7000, 1},
+		{0x9000, 0x9000, 4},
+		{0, 0x9000, 4},
+		{0, 0x9000, 4},
+		{0, 0x8000, -1}, // the server has lost WAL
+	} {
+		in.View.Wall, o.LSN = began+int64(second)*int64(time.Second), step.has
+		m.Flights[ha.LaneAsk] = ha.Flight{ID: 9, Kind: ha.ActSeek}
+		in.Outcomes = []ha.Outcome{{ID: 9, Kind: ha.ActSeek, Began: in.Now, Result: ha.ResultDone}}
+		if step.answer != 0 {
+			in.Outcomes[0].Peers = []ha.Peer{{Address: primary, Writable: true, SystemID: o.SystemID, Timeline: o.Timeline, LSN: step.answer}}
+		}
+		d, want := ha.Decide(in), began+int64(step.safe)*int64(time.Second)
+		if step.safe < 0 {
+			want = 0
+		}
+		if got := d.Machine.Publishing.Source.Safe; got != want {
+			t.Errorf("after %d s: safe = %v, want %v", second, time.Unix(0, got), time.Unix(0, want))
+		}
+		*m = start
+		m.Source = d.Machine.Source
+	}
+}

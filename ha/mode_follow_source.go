@@ -152,8 +152,12 @@ type SourceMemory struct {
 	LostSince Instant `json:"lostSince,omitempty"` // when contact with the source's primary was lost, or 0
 	LostWall  int64   `json:"lostWall,omitempty"`
 	EvenAt    Instant `json:"evenAt,omitempty"` // when this member last had all WAL that the source reported
-	StillLSN  LSN     `json:"stillLsn,omitempty"`
-	StillAt   Instant `json:"stillAt,omitempty"` // when the local WAL stopped advancing, or streaming stopped
+	// Awaited is the oldest answer of the source's primary whose WAL has not arrived yet. Safe is the latest whose WAL has.
+	Awaited sourceMark `json:"awaited,omitzero"`
+	Safe    sourceMark `json:"safe,omitzero"`
+
+	StillLSN LSN     `json:"stillLsn,omitempty"`
+	StillAt  Instant `json:"stillAt,omitempty"` // when the local WAL stopped advancing, or streaming stopped
 
 	FollowedAt Instant `json:"followedAt,omitempty"` // when the server was told to follow; cleared once it responds again
 
@@ -187,6 +191,10 @@ type SourceStatus struct {
 	// clock, or 0 while there is contact. Contact with a source is lost when its primary stops
 	// responding. Contact with a partner is lost when all its servers stop responding.
 	Lost int64 `json:"lost,omitempty"`
+	// Safe is when the main standby sent its latest query for a position that it has since received, in Unix nanoseconds
+	// on its clock. It has every commit that the source acknowledged before then. Safe is 0 if there is no such query,
+	// or if the manager is of an earlier release.
+	Safe int64 `json:"safe,omitempty"`
 }
 
 // SourceReport describes the cluster that this one follows, in a [ClusterStatus].

@@ -3,7 +3,11 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/ha/dcs"
+import (
+	"time"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+)
 
 // leaderLock tracks whether this node holds the grant, and builds the transactions that take and
 // release it.
@@ -231,7 +235,9 @@ func (lk *leaderLock) noteTaking() {
 		t.Table = recorded(lk.election.Verdicts)
 		t.Forced = lk.election.Forced
 		hadUpstream := lk.c.Reign.Term != 0 && lk.c.lastPrimary() != lk.in.Self.Name
-		if lk.stream.upstreamAliveAt != 0 && hadUpstream {
+		termAge := time.Duration(lk.in.View.Wall - lk.c.Reign.Wall)
+		fromEarlierPrimary := lk.c.Reign.Promoted && lk.c.Reign.Former != lk.c.Reign.Holder && lk.now.Sub(lk.stream.upstreamAliveAt) > termAge
+		if lk.stream.upstreamAliveAt != 0 && hadUpstream && !fromEarlierPrimary {
 			t.Phases.Detected = max(t.Free.Sub(lk.stream.upstreamAliveAt), 0)
 		}
 		// A server that is shutting down still responds to its standbys, but not to clients.

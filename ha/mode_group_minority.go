@@ -102,7 +102,7 @@ func (d groupArbiter) holdOthers() (code, why string) {
 		return "", ""
 	}
 	if r.Founding {
-		return cause.Other, d.foundAlone(r, g)
+		return d.foundAlone(r, g)
 	}
 	m := d.groupMemory
 	if m.Seen != r.ID {

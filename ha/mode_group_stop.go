@@ -65,7 +65,7 @@ func (s *ClusterStatus) awaitsFirstElection() bool {
 			votes += m.Status.Group.Weight
 		}
 	}
-	return s.Pause != nil && s.Pause.Starting && votes > total/2
+	return s.traits().operation == operationStart && votes > total/2
 }
 
 // groupStopObstacle returns why a DCF group cannot be stopped now, or "".

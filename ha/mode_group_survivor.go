@@ -263,6 +263,7 @@ func (d groupArbiter) rebuildRest() {
 // in the group. If the selected member's manager is gone, another member is selected.
 func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 	k := d.keys()
+	d.clearTurnProblem()
 	if t := d.c.Member(r.Turn); r.Turn != "" && t != nil && t.Alive() && !keptOut(d.c, r.Turn) {
 		if t.Status.Group.Rebuilt == r.ID && (d.caughtUp(t) || t.Name == d.in.Self.Name) { // the copied member may have been elected meanwhile
 			r.Rebuilt, r.Turn = append(slices.Clone(r.Rebuilt), r.Turn), ""
@@ -304,6 +305,13 @@ func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 	}
 }
 
+// clearTurnProblem clears what has kept a member from its turn. passTurn reports it again while it does.
+func (d groupArbiter) clearTurnProblem() {
+	if oneOf(d.problemCode, cause.NotStopped, cause.UncopiedData) {
+		d.clearProblem()
+	}
+}
+
 func without(list []MemberID, name MemberID) []MemberID {
 	return slices.DeleteFunc(slices.Clone(list), func(n MemberID) bool { return n == name })
 }
@@ -313,6 +321,7 @@ func (d groupArbiter) returnToMajority(r Minority) {
 	if !d.store.ready() || d.c.Paused() {
 		return
 	}
+	d.clearTurnProblem()
 	r.Step = MinorityReturn
 	r.Mark = 0
 	r.Turn = ""
@@ -426,7 +435,7 @@ func (d groupArbiter) hasCopy(systemID string) MemberID {
 // foundAlone lets the member that creates the group (the founder) run alone. That is unnecessary if
 // the founder alone is a majority, or if its data was copied by hand and the group can elect a
 // leader. The result describes what the founder is still waiting for.
-func (d groupArbiter) foundAlone(r Minority, g *Group) string {
+func (d groupArbiter) foundAlone(r Minority, g *Group) (code, why string) {
 	m := d.groupMemory
 	if m.Seen != r.ID {
 		m.Seen, m.Since = r.ID, d.now
@@ -438,14 +447,14 @@ func (d groupArbiter) foundAlone(r Minority, g *Group) string {
 	case g.Majority && g.Leader != 0, d.hasCopy(d.c.Identity.SystemID) != "":
 		d.commitMinority(nil, nil)
 	case d.now < wait:
-		return "is waiting for other members that already have the database"
+		return cause.NoLeader, "is waiting for other members that already have the database"
 	case g.Alone == 0:
-		return "cannot set up the group: it has no vote, or cannot be elected"
+		return cause.Other, "cannot set up the group: it has no vote, or cannot be elected"
 	default:
 		r.Step, r.Votes = MinorityAlone, g.Alone
 		d.commitMinority(&r, nil)
 	}
-	return ""
+	return "", ""
 }
 
 // mayCopyOver reports whether a member's data may be replaced. While a group is being created,

@@ -85,6 +85,7 @@ type Node struct {
 		watchers    map[chan LocalStatus]struct{}
 		warnings    Warnings // raised by Warn
 		voters      StoreVoters
+		work        []*Work // oldest first
 		storeHosts  StoreHosts
 		space       dcs.Space
 		ofStore     Warnings // warnings about the store's space

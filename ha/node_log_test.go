@@ -28,7 +28,7 @@ func TestLogDescribesIncidents(t *testing.T) {
 		why      string
 		calm     bool // no member logs a warning
 	}{{
-		name: "host loss", incident: (*lab).crash, why: "OLD: its manager's lease expired",
+		name: "host loss", incident: (*lab).crash, why: "OLD: its manager lost its lease",
 		new: []string{
 			`warn the lease of primary OLD has expired, and its server last responded \d\S*s ago`, `info promoting NEW at \S+ to replace OLD, 0 B behind`,
 			`info promoted NEW to primary in`, `info writes resumed on NEW, within \d\S*s of the last response from OLD`,

@@ -91,7 +91,7 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 			n.view.Health = n.probes.health()
 		case <-n.warned:
 			n.view.Warnings, n.view.StoreVoters = n.programWarnings(), n.storeVoters()
-			n.view.StoreHosts = n.storeHosts()
+			n.view.StoreHosts, n.view.Work = n.storeHosts(), n.latestWork()
 		case <-closing:
 			closing, force = nil, n.force
 			n.view.Closing = true

@@ -51,7 +51,7 @@ func (n *Node) startNewRun() {
 	n.self.Instance, n.self.Note = rand.Text(), n.notes.read()
 	n.self.Saved, n.self.Continues = n.records.Get(), old.State == StatePrimary || (old.State == StateStarting && n.self.Continues)
 	n.view = View{Health: n.probes.health(), Warnings: n.programWarnings(), StoreVoters: n.storeVoters(), Leaving: n.leaver != nil}
-	n.view.StoreHosts = n.storeHosts()
+	n.view.StoreHosts, n.view.Work = n.storeHosts(), n.latestWork()
 	n.input = Input{}
 	n.decision = Decision{}
 	n.decision.Machine.Reached = old.Reached

@@ -45,7 +45,10 @@ type reviewer struct {
 }
 
 func (n *Node) rejoin(ctx context.Context, a Action, with runResources) error {
-	r := &reviewer{keys: n.keys, member: n.cfg.Name, store: with.store, engine: with.hands, checkSource: n.cfg.CheckSource, log: n.log}
+	r := &reviewer{keys: n.keys, member: n.cfg.Name, store: with.store, engine: with.hands, log: n.log}
+	if n.cfg.CheckSource != nil {
+		r.checkSource = n.checkSource
+	}
 	return with.hands.Rejoin(ctx, r.specFor(a))
 }
 

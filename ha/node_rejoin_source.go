@@ -58,6 +58,14 @@ func (r *reviewer) CheckUpstream(ctx context.Context) error {
 	return nil
 }
 
+// checkSource calls Config.CheckSource, which can take minutes, and shows that the member waits for it.
+func (n *Node) checkSource(ctx context.Context, source MemberID) (damage string, err error) {
+	n.log.Info("waiting for the upstream to check its data before the rejoin", zap.String("upstream", string(source)))
+	_, end := n.BeginWork(fmt.Sprintf("the wait for %s to check its data before the rejoin", source))
+	defer end()
+	return n.cfg.CheckSource(ctx, source)
+}
+
 // CopyConditions returns the upstream's report of a file that it cannot send, and the ID of this member's reinit. Both
 // may be empty. The engines of this module call it before a full copy.
 func (r *reviewer) CopyConditions(ctx context.Context) (obstacle, request string, err error) {

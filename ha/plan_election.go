@@ -63,7 +63,7 @@ func (p *Plan) planElectionRisks(c *Cluster, e *preview) {
 	if p.Order.To != "" && !e.force && c.mayFallBehind(p.Target) {
 		p.risk("if %s lacks WAL when %s stops, the request fails and another member becomes primary; a switchover waits for that WAL", p.Target, c.Grant.Holder)
 	}
-	if d := e.set.Durability; d.Degrade == 0 && (syncMembers{c: c, me: p.Target, slow: true}).count() < d.K {
-		p.risk("commits will wait, because fewer than %d other members could confirm them", d.K)
+	if t := c.traits().afterPromotion(); t.commitsWith(syncMembers{c: c, me: p.Target, slow: true}.count()) == commitsBlock {
+		p.risk("commits will wait, because fewer than %d other members could confirm them", t.k)
 	}
 }

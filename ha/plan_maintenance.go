@@ -105,28 +105,32 @@ func (p *Plan) planDowntime(c *Cluster) {
 
 // downtimeRisk checks whether the cluster can write and fail over without the member.
 func (p *Plan) downtimeRisk(c *Cluster, m *Member) {
-	k := c.Settings.Durability.K
+	t := c.traits()
 	sync, able := 0, 0
 	for i := range c.Members {
 		x := &c.Members[i]
 		if x == m || !x.Alive() || x.Down() || x.Name == c.Grant.Holder {
 			continue
 		}
-		if (syncMembers{c: c, me: c.Grant.Holder}).has(x) {
+		if (syncMembers{c: c, me: c.Grant.Holder, slow: true}).has(x) {
 			sync++
 		}
 		if x.couldLead(c) {
 			able++
 		}
 	}
-	if k > 0 {
+	if t.k > 0 {
 		p.step("%s is removed from the synchronous set", m.Name)
 	}
-	switch {
-	case sync < k && !p.Order.Force:
-		p.refuse("writes would be blocked: %d standbys must confirm them, but without %s only %d would be available", k, m.Name, sync)
-	case sync < k:
-		p.Risk = fmt.Sprintf("writes are blocked until the downtime ends: %d standbys must confirm them, and only %d can", k, sync)
+	switch fate := t.commitsWith(sync); {
+	case fate == commitsBlock && !p.Order.Force:
+		p.refuse("writes would be blocked: %d standbys must confirm them, but without %s only %d would be available", t.k, m.Name, sync)
+	case fate == commitsBlock:
+		p.Risk = fmt.Sprintf("writes are blocked until the downtime ends: %d standbys must confirm them, and only %d can", t.k, sync)
+	case fate == commitsDegrade:
+		p.Risk = t.degradeRisk(sync, "until the downtime ends")
+	case able == 0 && t.standbySite:
+		p.Risk = "if the main standby fails, no other member can take over"
 	case able == 0:
 		p.Risk = "if the primary fails, no other member can take over"
 	}

@@ -56,8 +56,8 @@ func (m *Member) given() bool {
 // Reinit discards a standby's data, copies it again from the primary, and returns when the standby
 // streams. The member is first removed from the synchronous set, so that other members have all
 // writes that it has confirmed. If too few synchronous standbys would remain, the request is
-// rejected. Setting force overrides this check and accepts the risk of losing the primary before
-// the copy has finished.
+// rejected, unless the primary is degraded and the member cannot stream without a copy. Setting force
+// overrides this check and accepts the risk of losing the primary before the copy has finished.
 //
 // Data that does not belong to the cluster is replaced only with force, and is moved aside instead
 // of being deleted (see [DataMover]).
@@ -77,8 +77,15 @@ func (a *Admin) Restart(ctx context.Context, member MemberID, always, primary bo
 
 // confirmed reports whether enough standbys confirm writes without the given member.
 func confirmed(c *Cluster, name MemberID) bool {
-	s := syncMembers{c: c, me: c.Grant.Holder}
-	return c.count(func(m *Member) bool { return m.Name != name && s.has(m) && m.Status.Streaming }) >= c.Settings.Durability.K
+	return len(without(c.confirmers(c.Grant.Holder), name)) >= c.Settings.Durability.K
+}
+
+// expendable reports whether the rules allow a member's data to be discarded now. A primary that commits alone keeps its
+// earlier rules until a standby streams again, and a member that cannot stream without a copy would wait for that forever.
+func expendable(c *Cluster, name MemberID) bool {
+	m := c.Member(name)
+	needsCopy := m != nil && (m.Status.holdsRejoin() || m.Status.Data == DataNone || m.Status.Data == DataBroken)
+	return vouched(c, name) || (needsCopy && c.commitsAlone())
 }
 
 // vouched reports whether the synchronous replication rules guarantee that other members have every

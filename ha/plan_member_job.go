@@ -52,12 +52,14 @@ func (p *Plan) planReinit(c *Cluster, m *Member, primary bool) {
 		p.refuse("the copy would fail: on %s, %s", holder, copyObstacle(c.Member(holder)))
 		return
 	case !spared(c, m.Name) && !o.Force:
-		p.refuse("%s has the only copy besides %s's that the synchronous set relies on: fewer than %d other standbys are streaming; use force to replace its data anyway",
-			o.Member, holder, c.Settings.Durability.K)
+		p.refuse("%s; use force to replace its data anyway", c.whyNeeded(m))
 		return
 	case !spared(c, m.Name):
-		p.Risk = fmt.Sprintf("if %s is lost before the copy finishes, acknowledged writes are lost; until then writes may be blocked. "+
-			"If gausskit verify has reported an undecided difference, compare the rows first, because the copy that is deleted may be the right one", holder)
+		p.risk("if %s is lost before the copy finishes, acknowledged writes are lost", holder)
+		p.planAbsence(c, m, "until the copy streams")
+		p.Risk += ". If gausskit verify has reported an undecided difference, compare the rows first, because the copy that is deleted may be the right one"
+	case c.commitsAlone():
+		p.risk("%s is degraded and commits alone; if it is lost before the copy finishes, the whole database can be lost", holder)
 	case counted(c.Rules, m.Name) && o.Force:
 		p.Risk = fmt.Sprintf("a forced reinit does not wait until other standbys have the writes that %s has confirmed; they are lost if %s fails before that",
 			o.Member, holder)
@@ -107,14 +109,16 @@ func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {
 	case primary:
 		p.Risk = fmt.Sprintf("writes stop until the server is up again; if it is not up %v after its stop, another member takes over, which empties unlogged tables",
 			max(set.RestartLimit, DefaultRestartLimit))
-		if set.Arbitration.managersElect() && (asynchronous(c.Rules) || set.Durability.K == 0 || set.Durability.Degrade != 0) {
+		if t := c.traits(); t.standbySite {
+			p.Risk = "this site receives no WAL until the server is up again"
+		} else if t.arbitration.managersElect() && (asynchronous(c.Rules) || t.k == 0 || t.degrade != 0) {
 			p.risk("%s", cause.UnreplicatedCommits)
 		}
-	case counted(c.Rules, m.Name) && !confirmed(c, m.Name):
-		p.Risk = "writes are blocked while the server is down, because too few other standbys can confirm them"
+	default:
+		p.planAbsence(c, m, "while the server is down")
 	}
 	if p.Refused == "" {
-		if primary {
+		if primary && !c.traits().standbySite {
 			p.Steps = []string{fmt.Sprintf("%s writes a checkpoint while writes continue", o.Member)}
 		}
 		p.step("%s shuts its server down and waits for its last checkpoint, for at most %v from now", o.Member, cmp.Or(o.Limit, DefaultRestartOrder))

@@ -125,7 +125,7 @@ func (c *Cluster) holderFailure() string {
 	case needsPromises(c):
 		return "it stopped responding to its standbys"
 	case !r.Released:
-		return "its manager's lease expired"
+		return "its manager lost its lease" // the records do not show whether it expired or was revoked
 	case r.Problem != "":
 		return r.Problem
 	case r.Failed || r.Failure == FailurePromotion:

@@ -134,8 +134,20 @@ func TestStoreRecoveryIsNoCauseOfALaterFailover(t *testing.T) {
 		old := l.settled(3)
 		l.pass(5 * time.Second)
 		l.crash(old)
-		if why := l.newPrimary(old).Why; !strings.Contains(why, "lease expired") {
+		if why := l.newPrimary(old).Why; !strings.Contains(why, "lost its lease") {
 			t.Errorf("the cause of the failover is %q, want the expired lease of %s", why, old)
 		}
 	})
+}
+
+func TestDetectionIsNotTimedFromAnEarlierPrimary(t *testing.T) {
+	for sign, want := range map[time.Duration]time.Duration{10 * time.Second: 7 * time.Second, 50 * time.Second: 0} {
+		in := election()
+		in.View.Cluster.Reign.Former, in.View.Cluster.Reign.Wall = "m3", in.View.Wall-int64(20*time.Second)
+		in.Machine.Sign = in.Now.Add(-sign)
+		d := ha.Decide(in)
+		if took := d.Machine.Took; took.Free == 0 || took.Phases.Detected != want {
+			t.Errorf("with a sign %v ago in a term of 20 s: %+v, want the lock taken and a detection of %v", sign, took, want)
+		}
+	}
 }

@@ -117,6 +117,8 @@ type MemberStatus struct {
 	StoreVoters StoreVoters `json:"storeVoters,omitzero"`
 	// Copy is set while the data directory is being copied from another member.
 	Copy CopyProgress `json:"copy,omitzero"`
+	// Work is the long job that the manager is running, if any; see [Node.BeginWork].
+	Work Work `json:"work,omitzero"`
 	// ServerProduct is the database product that ServerVersion refers to: "PostgreSQL" or "openGauss".
 	ServerProduct string `json:"serverProduct,omitempty"`
 	// ServerVersion is the version of the running server, such as "18.1". It is empty while the server
@@ -183,6 +185,8 @@ type MemberStatus struct {
 	Health Health `json:"health,omitzero"`
 	// Unfit explains why the member's server cannot currently become primary.
 	Unfit string `json:"unfit,omitempty"`
+	// UnfitFor is copied from the member's [Observation], unless another reason would remain.
+	UnfitFor time.Duration `json:"unfitFor,omitempty"`
 	// Storage is the member's attachment to the shared storage (ArbitrationStorage).
 	Storage Attachment `json:"storage,omitzero"`
 	// CanFollow is true if the manager can start the servers on shared storage as part of a standby

@@ -144,7 +144,7 @@ var rules = [...]Rule{ // read-only
 	{"verdict", "if a promotion is recorded as lossless, no acknowledged row was lost"},
 	{"survivor", "a member that enters minority mode without force has all rows that any running member has"},
 	{"switchover", "a switchover loses nothing"},
-	{"reinit", "a request discards a member's data only if every row that standbys had confirmed also exists on other members"},
+	{"reinit", "a request discards a member's data only if every row that standbys had confirmed also exists on two other members, or on a degraded primary if the member needs a copy"},
 	{"last copy", "a rejoin destroys the last copy of an acknowledged row only with an operator's consent, or if the history lists the loss and no guarantee covers the row"},
 	{"hold", "after an ordinary failover, no member waits for an operator before it rejoins"},
 	{"agreement", "in a healthy cluster, each follower's WAL is a prefix of the primary's"},

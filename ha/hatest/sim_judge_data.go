@@ -69,14 +69,18 @@ func (j *judge) durable(m *member) {
 }
 
 // checkDiscard is called before a member's data is discarded on request. Unless the request is
-// forced, rows that standbys confirmed must be on two other members.
+// forced, rows that standbys confirmed must be on two other members, or on a primary that commits
+// alone if the member cannot stream without a copy.
 func (j *judge) checkDiscard(m *member) {
 	choseSide := j.byForce != 0 && j.c.Records().Recovery.Fork.SameStart // that forced failover is the request
 	if r := j.c.Records().Member(m.name); r == nil || r.Order.Force || (choseSide && r.OrderRev == 0) {
 		return
 	}
-	copies := make([]int, len(j.c.writer.rows))
+	copies, needed := make([]int, len(j.c.writer.rows)), 2
 	for _, o := range j.c.members {
+		if o.machine.Degraded && o.machine.DegradedK == 0 && (m.machine.Hold.Held || m.db.data != ha.DataPresent) {
+			needed = 1
+		}
 		if o == m || o.copying {
 			continue
 		}
@@ -89,7 +93,7 @@ func (j *judge) checkDiscard(m *member) {
 		}
 	}
 	for row := range j.c.writer.rows {
-		if r := &j.c.writer.rows[row]; r.acked && !r.lost && r.k > 0 && !r.waived && copies[row] < 2 {
+		if r := &j.c.writer.rows[row]; r.acked && !r.lost && r.k > 0 && !r.waived && copies[row] < needed {
 			j.fail("reinit: row %d, which standbys had confirmed, is on only %d members other than %s", row, copies[row], m.name)
 			return
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/pair"
+	"github.com/gausskit/gausskit/internal/pair/turns"
 )
 
 // This file simulates the devices with which two hosts fence each other, and the managers' calls of them.
@@ -173,9 +174,9 @@ func (p *twoHosts) call(h *pairHost, step pair.Step, done func(pair.Power)) {
 func (p *twoHosts) timing(m *member, call pair.Call, fault deviceFault) (took, effect int64) {
 	c := p.c
 	if p.kind == devicesShareLogin { // about the slowest device that passes the check
-		took = c.span(m.i, drawHook, deviceTimeout/7, deviceTimeout/pair.QueriesPerTimeout*95/100)
+		took = c.span(m.i, drawHook, deviceTimeout/7, deviceTimeout/turns.QueriesPerTimeout*95/100)
 		if call == pair.CallPowerOff {
-			took *= pair.QueriesPerTimeout
+			took *= turns.QueriesPerTimeout
 		}
 		return took, took / 2
 	}

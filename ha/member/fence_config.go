@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/host/fenceagent"
+	"github.com/gausskit/gausskit/internal/pair/turns"
 )
 
 // Fence describes the devices that power off the members' hosts.
@@ -47,7 +48,7 @@ type FenceHost struct {
 	Secrets map[string]Secret `json:"secrets,omitempty" yaml:"secrets,omitempty"`
 }
 
-const defaultFenceTimeout = 15 * time.Second
+const defaultFenceTimeout = turns.DefaultTimeout
 
 func (f *Fence) enabled() bool { return len(f.Hosts) > 0 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/poweroff"
 	"github.com/gausskit/gausskit/internal/host/wait"
 	"github.com/gausskit/gausskit/internal/pair"
+	"github.com/gausskit/gausskit/internal/pair/turns"
 )
 
 // powerDevice controls the power of the members' hosts.
@@ -49,7 +50,7 @@ func (f *promotionFencer) Fence(ctx context.Context, info ha.FenceInfo) error {
 // powerOff repeats a request that fails at once. A device that allows one login at a time may be busy with a member's check.
 func (f *promotionFencer) powerOff(ctx context.Context, info ha.FenceInfo) error {
 	const pause = 500 * time.Millisecond
-	began, query := time.Now(), f.config().Fence.timeout()/pair.QueriesPerTimeout
+	began, query := time.Now(), f.config().Fence.timeout()/turns.QueriesPerTimeout
 	for {
 		mayBeBlocked := time.Since(began) < query
 		err := f.powerDevice.Fence(ctx, info)

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -43,6 +44,12 @@ func (c *Config) SystemWarnings(ctx context.Context) (list []*Problem) {
 	}
 	if c.Witness {
 		return list
+	}
+	if c.Fence.enabled() && !c.Fence.covers(c.Name) {
+		add("fence.hosts", []string{fmt.Sprintf("%s is missing, so no other member could power off its host; add it to the file of every member", c.Name)})
+	}
+	if _, err := opengauss.FindInstallation(h.programs); err != nil && h.gauss && h.programs != "" {
+		add("server.programs", []string{fmt.Sprintf("%v; the member would not start on this host", err)})
 	}
 	root, server := os.DirFS("/"), hostcheck.ServerOf(h.gauss, c.DataDir, c.ServerValues().Parameters)
 	server.Started = started

@@ -179,7 +179,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if m.node, err = m.startNode(ctx, node); err != nil {
 		return nil, err
 	}
-	m.survivor.reports.Store(&pairReports{warn: m.node.Warn, setFences: m.node.SetStoreFences})
+	m.survivor.reports.Store(&pairReports{warn: m.node.Warn, setFences: m.node.SetStoreFences, setTimeout: m.node.SetStoreFenceTimeout})
 	m.startWorkers(&cfg, store, oerr == nil && found.Data == ha.DataPresent)
 	m.workers.Go(func() { checker.Run(m.life, m.lastPrimary) })
 	if oerr == nil && found.Running {

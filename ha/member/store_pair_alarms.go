@@ -23,8 +23,9 @@ const (
 
 // pairReports are the methods of [ha.Node] with which a survivor reports.
 type pairReports struct {
-	warn      func(code ha.AlarmCode, text string)
-	setFences func(bool)
+	warn       func(code ha.AlarmCode, text string)
+	setFences  func(bool)
+	setTimeout func(time.Duration)
 }
 
 // publish updates the alarms and the forecast.
@@ -50,6 +51,7 @@ func (s *survivor) publish(r pair.Report) {
 	}
 	node.warn(alarmHostFenced, fenced)
 	if r.Works {
+		node.setTimeout(s.config().Fence.timeout())
 		node.setFences(r.Armed && !s.ownOff)
 	}
 }

@@ -127,7 +127,7 @@ func runSurvivorOn(t *testing.T, store dcs.Store, f *fakePair, node *fakeNode) *
 	c.Store.Embedded = &Embedded{Peers: []string{"m1=10.0.0.11", "m2=10.0.0.12"}}
 	s := newSurvivor(fixedConfig(c), f, store, func() bool { return !f.shadow }, zap.NewNop())
 	s.connect = func(*Config) (pairNode, func(), error) { return f, func() {}, nil }
-	s.reports.Store(&pairReports{warn: node.Warn, setFences: func(bool) {}})
+	s.reports.Store(&pairReports{warn: node.Warn, setFences: func(bool) {}, setTimeout: func(time.Duration) {}})
 	runPart(t, s)
 	wait.For(t.Context(), time.Second)
 	return s

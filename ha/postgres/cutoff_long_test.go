@@ -236,7 +236,8 @@ func TestPausedStandbysAreElectedLast(t *testing.T) {
 			eventually(ctx, t, func() bool {
 				s, err := admin.Status(ctx)
 				testkit.Must(t, err)
-				return strings.Contains(strings.Join(s.Alarms(), "\n"), string(paused)+": could not become primary: replay is paused manually")
+				promotes := s.Failover != nil && s.Failover.Successor != "" && (s.Failover.Despite != "") == all
+				return promotes && strings.Contains(strings.Join(s.Alarms(), "\n"), string(paused)+": could not become primary: replay is paused manually")
 			})
 			hosts[before.Primary].cutOff()
 			var s ha.ClusterStatus

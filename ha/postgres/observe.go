@@ -162,7 +162,7 @@ func markShuttingDown(o *ha.Observation) {
 	const why = "the server is in a smart shutdown (SIGTERM): it rejects new connections and stops when its last client disconnects"
 	o.Problem, o.ProblemCode = why, cause.SmartShutdown
 	if o.Role == ha.RoleStandby {
-		o.Unfit, o.NeedsRestart = why, true
+		markNeedsRestart(o, why)
 		return
 	}
 	o.Answers, o.Writable = false, false
@@ -185,7 +185,7 @@ func (mo *monitor) checkAddress(srv server, o *ha.Observation) {
 	}
 	o.Problem, o.ProblemCode = why, cause.WrongAddress
 	if o.Role == ha.RoleStandby {
-		o.Unfit, o.NeedsRestart = why, true
+		markNeedsRestart(o, why)
 	} else {
 		o.Problem += ", so clients cannot reach it; restart it"
 	}

@@ -86,7 +86,7 @@ func (mo *monitor) checkReplay(ctx context.Context, a observationRow, o *ha.Obse
 	case a.paused:
 		const why = "replay is paused manually"
 		if alone < pausedReplayGrace {
-			o.Unfit = why
+			o.Unfit, o.UnfitFor = why, pausedReplayGrace
 		} else if o.Problem == "" {
 			o.ProblemCode, o.Problem = cause.ReplayPaused, why+"; a promotion would resume it"
 		}
@@ -96,12 +96,18 @@ func (mo *monitor) checkReplay(ctx context.Context, a observationRow, o *ha.Obse
 			return
 		}
 		if why := has.Shortfall(c.Limits); why != "" {
-			o.Unfit, o.NeedsRestart = why, true
+			markNeedsRestart(o, why)
 		}
 	case a.delay != "0":
 		o.Unfit = "recovery_min_apply_delay is " + a.delay
 		o.ProblemCode = cmp.Or(o.ProblemCode, cause.ReplayDelayed)
 	}
+}
+
+// markNeedsRestart makes a standby unfit until it has been restarted.
+func markNeedsRestart(o *ha.Observation, why string) {
+	o.Unfit, o.UnfitFor = why, 0
+	o.NeedsRestart = true
 }
 
 // limitArgs returns command-line options that raise settings such as max_connections to the values

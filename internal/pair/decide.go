@@ -3,7 +3,11 @@
 
 package pair
 
-import "time"
+import (
+	"time"
+
+	"github.com/gausskit/gausskit/internal/pair/turns"
+)
 
 // Call is a request to a device.
 type Call uint8
@@ -71,18 +75,11 @@ type Situation struct {
 	Resting bool          // the time that [Rest] returned after the last attempt has not passed
 }
 
-// The hosts take turns, because two requests that overlap can power off both. A turn is a window in which a request may begin,
-// the device's timeout, and a gap for the difference between the hosts' measures of the silence.
 const (
-	firstTurn = 1500 * time.Millisecond
-	opening   = 1500 * time.Millisecond // the part of the window in which the first request begins
-	gap       = 1500 * time.Millisecond
 	// minQuery is the shortest time in which a device is expected to answer.
 	minQuery = time.Second
 	// minRest is longer than the pause between two probes that fail.
 	minRest = 1500 * time.Millisecond
-	// QueriesPerTimeout is how many queries fit into the timeout of a device that passes its check. A power-off needs as many.
-	QueriesPerTimeout = 4
 )
 
 // Rest returns how long a manager sends no query after an attempt of the given duration. Some devices allow one
@@ -90,7 +87,7 @@ const (
 //
 // For example, a query takes 3 s, and the timeout is 15 s. The device is then free for 12 s.
 func Rest(took, timeout time.Duration) time.Duration {
-	return max(minRest, min(QueriesPerTimeout*took, timeout))
+	return max(minRest, min(turns.QueriesPerTimeout*took, timeout))
 }
 
 // Decide returns the steps of the next attempt, or nil. The caller has no attempt in progress.
@@ -99,7 +96,7 @@ func Rest(took, timeout time.Duration) time.Duration {
 // 1.5 to 6.75 s of silence, the standby after 23.25 to 28.5 s, the primary again after 45 to 50.25 s, and so on. The last
 // 3.75 s of a window are for repeating a request that a query has blocked.
 func Decide(s Situation) []Step {
-	query := s.Timeout / QueriesPerTimeout
+	query := s.Timeout / turns.QueriesPerTimeout
 	switch r := s.Report; {
 	case r.Wait != 0:
 		return s.query(s.Timeout, Step{Call: CallQueryOwn, Timeout: query, Optional: true})
@@ -113,8 +110,7 @@ func Decide(s Situation) []Step {
 	if s.Rank != RankFirst && s.Rank != RankSecond {
 		return s.query(s.Timeout, confirm)
 	}
-	window := opening + query
-	opens := nextWindow(s.Report.Silent, s.Rank, window, window+s.Timeout+gap)
+	opens := nextWindow(s.Report.Silent, s.Rank, turns.Window(s.Timeout), turns.Length(s.Timeout))
 	wait := opens - s.Report.Silent
 	switch {
 	case wait >= minQuery:
@@ -126,7 +122,7 @@ func Decide(s Situation) []Step {
 	switch {
 	case s.Own.Unreachable():
 		return []Step{powerOff}
-	case opens == firstTurn || -wait >= opening:
+	case opens == turns.First || -wait >= turns.Opening:
 		return []Step{powerOff, confirm}
 	}
 	// The other host has had a turn, and may have cut this one off.
@@ -146,7 +142,7 @@ func (s Situation) query(timeout time.Duration, own Step) []Step {
 
 // nextWindow returns the silence at which a member's present or next window opens.
 func nextWindow(silent time.Duration, rank Rank, window, turn time.Duration) time.Duration {
-	opens := firstTurn
+	opens := turns.First
 	if rank == RankSecond {
 		opens += turn
 	}

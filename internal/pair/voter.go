@@ -6,6 +6,8 @@ package pair
 import (
 	"errors"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/pair/turns"
 )
 
 const (
@@ -13,8 +15,6 @@ const (
 	ProbeInterval = 250 * time.Millisecond
 	// MaxProbeTimeout limits the store's election timeout, which is that of a probe. Slower probes could miss a turn; see [Decide].
 	MaxProbeTimeout = time.Second
-	// patience is how long a host that still answers may take to restart its store node.
-	patience = 8 * time.Second
 	// maxGap is the longest pause between probes across which the start of an outage can be estimated.
 	maxGap = 2 * time.Second
 )
@@ -142,7 +142,7 @@ func (v Voter) After(p Probe) (Voter, Report) {
 	if v.lost {
 		// For example, the last read succeeded at 10 s, and the other host refused connections until 13 s. At 15 s it has
 		// been silent for 2 s. Refusals count for 8 s at most, so the silence begins at 18 s at the latest.
-		r.Silent = p.Ended - max(v.workedAt, min(v.answeredAt, v.workedAt+patience))
+		r.Silent = p.Ended - max(v.workedAt, min(v.answeredAt, v.workedAt+turns.Patience))
 	}
 	return v, r
 }

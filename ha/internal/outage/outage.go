@@ -7,8 +7,11 @@
 package outage
 
 import (
+	"cmp"
 	"slices"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/pair/turns"
 )
 
 const (
@@ -44,6 +47,8 @@ type Cluster struct {
 
 	// The settings of the same names. Degrade is 0 if commits wait indefinitely.
 	Degrade, RestartLimit, SuspectAfter, ElectionWait, TTL, Heartbeat time.Duration
+	// FenceTimeout is that of the device with which the standby of two hosts fences the primary, or 0.
+	FenceTimeout time.Duration
 }
 
 // Standby is a running standby of the primary.
@@ -110,15 +115,36 @@ func Slow(restart time.Duration) bool { return restart > takeOver+worthFailover 
 
 // HostLost returns the outage after the loss of the primary's host, or 0 if there is no estimate.
 func (c *Cluster) HostLost(sessions int) time.Duration {
-	replay, ok := c.Replay()
-	if !ok {
+	switch {
+	case c.FenceTimeout != 0: // the survivor finds the host off, and revokes its lease
+		return c.failover(turns.First, sessions)
+	case c.Quorum:
+		return c.failover(c.SuspectAfter, sessions)
+	}
+	return c.failover(c.TTL-c.Heartbeat/2, sessions) // on average, the last renewal was half a heartbeat ago
+}
+
+// HostHung returns the outage if the primary's host must be powered off, or 0 if it need not or there is no estimate.
+func (c *Cluster) HostHung(sessions int) time.Duration {
+	if c.FenceTimeout == 0 {
 		return 0
 	}
-	detect := c.TTL - c.Heartbeat/2 // on average, the last renewal was half a heartbeat ago
-	if c.Quorum {
-		detect = c.SuspectAfter
+	return c.failover(turns.First+turns.Length(c.FenceTimeout), sessions)
+}
+
+// failover returns the outage if the election begins after the given time, or 0 if there is no estimate. The standbys
+// keep replaying while they wait, but the time until a primary degrades begins with its promotion.
+func (c *Cluster) failover(detect time.Duration, sessions int) (outage time.Duration) {
+	strict, alone := *c, *c
+	strict.Degrade, alone.K = 0, 0
+	if replay, ok := strict.Replay(); ok {
+		outage = max(detect, replay) + c.resume(sessions)
 	}
-	return max(detect, replay) + c.resume(sessions) // the standbys keep replaying while they wait
+	if replay, ok := alone.Replay(); ok && c.Degrade > 0 {
+		degraded := max(detect, replay) + c.Degrade + c.resume(sessions)
+		outage = min(cmp.Or(outage, degraded), degraded)
+	}
+	return outage
 }
 
 // resume returns the time from the start of an election until the first commit.

@@ -46,7 +46,7 @@ func TestCluster(t *testing.T) {
 		{"a third standby confirms", func(c *cluster) { c.Standbys = standbys(9000*ms, 10*ms, 10*ms) }, true, 1350 * ms, 360 * ms},
 		{"only the slow standby may lead", func(c *cluster) { c.Standbys = standbys(9000*ms, 10*ms); c.Standbys[1].Leads = false }, false, 9350 * ms, 8000 * ms},
 		{"one standby", func(c *cluster) { c.Standbys = standbys(10 * ms) }, false, 0, 8000 * ms},
-		{"one standby that degrades", func(c *cluster) { c.Standbys, c.Degrade = standbys(10*ms), 5000*ms }, false, 5350 * ms, 6350 * ms},
+		{"one standby that degrades", func(c *cluster) { c.Standbys, c.Degrade = standbys(10*ms), 5000*ms }, false, 6350 * ms, 6350 * ms},
 		{"an older release", func(c *cluster) { c.Standbys = standbys(10*ms, 0) }, false, 0, 8000 * ms},
 		{"no estimate of the restart", func(c *cluster) { c.Restart = 0 }, false, 1350 * ms, 0},
 	} {

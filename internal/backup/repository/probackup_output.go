@@ -5,10 +5,21 @@ package repository
 
 import (
 	"bytes"
+	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 )
+
+// ProgressWriter is an output of a backup that also wants to know how far the tool is.
+type ProgressWriter interface {
+	io.Writer
+	// Progress is called with a text such as "12 of 900 files copied".
+	Progress(text string)
+}
+
+var progressBar = regexp.MustCompile(`Progress: \[[^]]*\] \d+% \((\d+)/(\d+), \w+/total_files\)\. (Sync )?backup file`) // read-only
 
 // noiseFilter copies the output of gs_probackup, except the lines that isNoise selects.
 type noiseFilter struct {
@@ -17,6 +28,12 @@ type noiseFilter struct {
 }
 
 func (f *noiseFilter) Write(p []byte) (int, error) {
+	if w, ok := f.out.(ProgressWriter); ok {
+		if bars := progressBar.FindAllSubmatch(p, -1); bars != nil { // the tool writes each bar at once
+			last := bars[len(bars)-1]
+			w.Progress(fmt.Sprintf("%s of %s files %s", last[1], last[2], map[bool]string{false: "copied", true: "synced"}[len(last[3]) > 0]))
+		}
+	}
 	f.pending = append(f.pending, p...)
 	end := bytes.LastIndexByte(f.pending, '\n') + 1
 	lines := f.pending[:end]

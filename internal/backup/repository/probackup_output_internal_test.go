@@ -4,6 +4,7 @@
 package repository
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -22,5 +23,22 @@ func TestNoiseFilterKeepsErrors(t *testing.T) {
 	}
 	if want := failure + "another line\n"; out.String() != want {
 		t.Errorf("the output is %q, want %q", out.String(), want)
+	}
+}
+
+type progressLog struct {
+	strings.Builder
+	reports []string
+}
+
+func (p *progressLog) Progress(text string) { p.reports = append(p.reports, text) }
+
+func TestProgressBarsAreReportedBeforeTheirLineEnds(t *testing.T) {
+	var out progressLog
+	filter := &noiseFilter{out: &out}
+	fmt.Fprint(filter, "Progress: [=    ] 20% (2/10, done_files/total_files). backup file \r")
+	fmt.Fprint(filter, "Progress: [==   ] 40% (4/10, sync_files/total_files). Sync backup file \r")
+	if got, want := strings.Join(out.reports, "; "), "2 of 10 files copied; 4 of 10 files synced"; got != want || out.Len() > 0 {
+		t.Errorf("progress = %q with the output %q, want %q and no output", got, out.String(), want)
 	}
 }

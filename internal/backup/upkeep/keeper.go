@@ -246,7 +246,7 @@ func (k *keeper) backUp(ctx context.Context, a *backup.Archive, cue cue) (taken 
 	}
 	if reason != "" {
 		run := func(out io.Writer) error { return take.To(ctx, a, out, full, needs.Note) }
-		_, err = runLogged(k.Log, "backup", run, zap.String("reason", reason), zap.Bool("full", full))
+		_, err = k.runLogged(ctx, "backup", run, zap.String("reason", reason), zap.Bool("full", full))
 	}
 	if err != nil && a.Member.Engine.Traits().ListsIncomplete { // the catalog may now have a backup that is incomplete
 		k.traceAt = time.Time{}

@@ -26,6 +26,8 @@ type Node interface {
 	Cluster() (ha.ClusterStatus, bool)
 	// Warn raises an alarm, or clears it if the text is empty.
 	Warn(code ha.AlarmCode, text string)
+	// BeginWork shows a job in the status until end is called.
+	BeginWork(what string) (progress func(string), end func())
 }
 
 // Clock says what this host may do by its wall clock.
@@ -78,10 +80,21 @@ func alarmText(err error) string {
 	return fmt.Sprintf("%.300s", strings.ReplaceAll(err.Error(), "\n", "; "))
 }
 
-// runLogged runs a scheduled task, logs its output, and returns the last line.
-func runLogged(log *zap.Logger, task string, run func(out io.Writer) error, fields ...zap.Field) (last string, err error) {
+// taskOutput is the output of a scheduled task, and a [repository.ProgressWriter].
+type taskOutput struct {
+	io.Writer
+	progress func(string)
+}
+
+// Progress shows the text in the status.
+func (o taskOutput) Progress(text string) { o.progress(text) }
+
+// runLogged runs a scheduled task, shows it in the status, logs its output, and returns the last line.
+func (g Manager) runLogged(ctx context.Context, task string, run func(out io.Writer) error, fields ...zap.Field) (last string, err error) {
+	log, began := g.Log, time.Now()
 	log.Info("starting a scheduled "+task, fields...)
-	began := time.Now()
+	progress, end := g.Node.BeginWork("a scheduled " + task)
+	defer end()
 	from, to := io.Pipe()
 	var reader sync.WaitGroup
 	reader.Go(func() {
@@ -96,11 +109,14 @@ func runLogged(log *zap.Logger, task string, run func(out io.Writer) error, fiel
 			}
 		}
 	})
-	err = run(to)
+	err = run(taskOutput{to, progress})
 	_ = to.Close() // never fails
 	reader.Wait()
-	if err == nil {
-		log.Info("finished the scheduled "+task, zap.Duration("took", time.Since(began).Round(time.Millisecond)))
+	switch took := zap.Duration("took", time.Since(began).Round(time.Millisecond)); {
+	case err == nil:
+		log.Info("finished the scheduled "+task, took)
+	case ctx.Err() != nil: // no alarm reports that
+		log.Info("interrupted the scheduled "+task+", because the member is stopping or its role has changed", took)
 	}
 	return last, err
 }

@@ -6,27 +6,52 @@ package upkeep
 import (
 	"context"
 	"errors"
+	"io"
 	"os"
 	"strings"
 	"sync"
 	"testing"
 
 	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/backup"
+	"github.com/gausskit/gausskit/internal/backup/repository"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // fakeNode is a Node that has no role, and records the alarms.
-type fakeNode struct{ alarms sync.Map }
+type fakeNode struct{ alarms, work sync.Map }
 
 func (*fakeNode) Status() ha.LocalStatus { return ha.LocalStatus{} }
 
 func (*fakeNode) Cluster() (ha.ClusterStatus, bool) { return ha.ClusterStatus{}, false }
 
 func (n *fakeNode) Warn(code ha.AlarmCode, text string) { n.alarms.Store(code, text) }
+
+func (n *fakeNode) BeginWork(what string) (progress func(string), end func()) {
+	return func(text string) { n.work.Store(what, text) }, func() { n.work.Delete(what) }
+}
+
+func TestScheduledTaskIsShownAndItsInterruptionLogged(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	core, logs := observer.New(zap.InfoLevel)
+	node := new(fakeNode)
+	_, err := Manager{Node: node, Log: zap.New(core)}.runLogged(ctx, "backup", func(out io.Writer) error {
+		out.(repository.ProgressWriter).Progress("half")
+		if got, _ := node.work.Load("a scheduled backup"); got != "half" {
+			t.Errorf("the status shows the progress %v, want half", got)
+		}
+		cancel()
+		return ctx.Err()
+	})
+	if _, shown := node.work.Load("a scheduled backup"); shown || logs.FilterMessageSnippet("interrupted").Len() != 1 {
+		t.Errorf("after %v: still shown: %t, log %v; want the work ended and its interruption logged", err, shown, logs.All())
+	}
+}
 
 // wantAlarm checks that an alarm contains a text, or is not raised if that text is empty.
 func (n *fakeNode) wantAlarm(t *testing.T, code ha.AlarmCode, want string) {

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -43,6 +44,8 @@ type pointWatch struct {
 	timeout       time.Duration // archive_timeout
 	failing       time.Time     // when the checks began to fail; zero after a success
 	broken        bool          // the last check has found that a restore cannot reach the end of the archive
+
+	readsRepository atomic.Bool
 }
 
 // errBrokenArchive marks what a repository is known to lack, as opposed to a failure to read it.
@@ -72,7 +75,11 @@ func (w *pointWatch) run(ctx context.Context) {
 			w.begin(local.Term)
 		}
 		hung := time.AfterFunc(w.grace(), func() {
-			w.node.Warn(alarmRecoveryPointLate, "the recovery point does not advance: the repository does not respond")
+			slow := "the server"
+			if w.readsRepository.Load() {
+				slow = "the repository"
+			}
+			w.node.Warn(alarmRecoveryPointLate, "the recovery point does not advance: "+slow+" does not respond")
 		})
 		err := w.check(ctx)
 		hung.Stop()
@@ -144,7 +151,9 @@ func (w *pointWatch) check(ctx context.Context) error {
 		}
 	}
 	status, _ := w.node.Cluster()
+	w.readsRepository.Store(true)
 	reach, err := w.source.reach(ctx, status.Backups)
+	w.readsRepository.Store(false)
 	if err != nil && !errors.Is(err, errBrokenArchive) {
 		return err
 	}

@@ -143,3 +143,20 @@ func TestDoubtfulClockDatesNoRecoveryPoint(t *testing.T) {
 		})
 	})
 }
+
+// hungServer never finishes a sample.
+type hungServer struct{ modelServer }
+
+func (*hungServer) sample(ctx context.Context) (repository.Sample, time.Duration, error) {
+	<-ctx.Done()
+	return repository.Sample{}, 0, ctx.Err()
+}
+
+func TestSlowServerIsNotBlamedOnTheRepository(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := &primaryNode{}
+		runJob(t, &pointWatch{source: &hungServer{}, node: node})
+		wait.For(t.Context(), 3*time.Minute)
+		node.wantAlarm(t, alarmRecoveryPointLate, "the server does not respond")
+	})
+}

@@ -132,7 +132,7 @@ func (s backupScheduler) attempt(ctx context.Context, m *backup.Member) error {
 
 // take runs the backup program, and logs its output. An error includes the last line.
 func (p scheduledBackups) take(ctx context.Context, m *backup.Member) error {
-	last, err := runLogged(p.Log, "backup", func(out io.Writer) error { return take.Run(ctx, m, out, nil) })
+	last, err := p.runLogged(ctx, "backup", func(out io.Writer) error { return take.Run(ctx, m, out, nil) })
 	if err != nil && last != "" {
 		return fmt.Errorf("%w: %s", err, last)
 	}

@@ -28,7 +28,7 @@ func (k *keeper) verify(ctx context.Context, a *backup.Archive, m *backup.Member
 	if time.Now().Before(k.verifyAt) {
 		return
 	}
-	_, err := runLogged(k.Log, "verification", func(out io.Writer) error {
+	_, err := k.runLogged(ctx, "verification", func(out io.Writer) error {
 		short := diskspace.WAL(m.DataDir).IsShortAfter(m.RunDir, uint64(a.Latest().Size))
 		if short && k.duty.primary && m.ScratchDir == "" {
 			return errors.New("it would take the space that the primary needs for WAL; start a standby, or set backupVerify.dir")

@@ -74,7 +74,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/internal/latest"},
 		{Package: "ha/internal/lineage", May: []string{"ha/wal", "internal/data/history"}},
 		{Package: "ha/internal/logbook", May: []string{display, zap}},
-		{Package: "ha/internal/outage", May: []string{"ha/wal"}},
+		{Package: "ha/internal/outage", May: []string{"ha/wal", "internal/pair/turns"}},
 		{Package: "ha/internal/panics", May: []string{"ha/dcs", "ha/internal/latest", "internal/host/wait"}},
 		{Package: "ha/internal/periodic"},
 		{Package: "ha/internal/purge", May: []string{"ha/dcs"}},

@@ -53,7 +53,7 @@ func dataBugs() []Mutation {
 		{
 			Name: "reinit discards data that the synchronous rules rely on", First: 372, Theme: ops, Breaks: []string{"reinit"},
 			Edits: []Edit{{"ha/decide_member_job.go",
-				"return me.Order.Force || (me.Known && me.Status.Reinit && vouched(jb.c, me.Name))",
+				"return me.Order.Force || (me.Known && me.Status.Reinit && expendable(jb.c, me.Name))",
 				"return me.Order.Force || jb.c.Revision > 0"}},
 		},
 		{

@@ -31,7 +31,7 @@ func pairBugs() []Mutation {
 			Name: "both hosts fence in the same turn", First: 305, Theme: theme, Breaks: []string{"T2"},
 			Edits: []Edit{{"internal/pair/decide.go",
 				"		opens += turn\n",
-				"		opens += opening / 2\n"}},
+				"		opens += turns.Opening / 2\n"}},
 		},
 		{
 			Name: "host that its device has cut off continues alone", First: 94, Theme: theme, Breaks: []string{"T1", "T2"},
