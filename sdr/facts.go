@@ -261,6 +261,8 @@ func missing(to, from Site) func(context.Context) (string, error) {
 		switch {
 		case old.Unseen != "":
 			text += "; " + from.Name() + " is unreachable"
+		case old.Writable && old.Blocked != "":
+			text += "; " + from.Name() + " has a primary whose commits are blocked"
 		case old.Writable:
 			text += "; " + from.Name() + " accepts writes"
 		default:
@@ -278,6 +280,9 @@ func missing(to, from Site) func(context.Context) (string, error) {
 		}
 		if old.Unseen != "" || len(unreachable) > 0 {
 			text += ". " + restartWarning(to, from)
+		}
+		if st.Blocked != "" {
+			text += ". " + to.Name() + ": " + st.Blocked
 		}
 		return text, nil
 	}

@@ -91,6 +91,9 @@ type State struct {
 	Role    Role      `json:"role"`
 	// Writable reports whether a server of the site accepts writes.
 	Writable bool `json:"writable"`
+	// Blocked says why a writable site cannot confirm a commit, or why a standby site could not after its promotion. It
+	// is empty if no such reason is known. A blocked site is still Writable, because its commits can resume at any time.
+	Blocked string `json:"blocked,omitempty"`
 	// Partner is the other cluster of the relation, or empty if there is none.
 	Partner string   `json:"partner,omitempty"`
 	Members []Member `json:"members,omitempty"`
@@ -136,6 +139,8 @@ type Member struct {
 	State   string `json:"state,omitempty"`   // the state, as the database names it
 	Seen    bool   `json:"seen"`
 	Main    bool   `json:"main,omitempty"` // true for the main standby, which streams from the other site
+	// Stopped is true if the server is known not to be running.
+	Stopped bool `json:"stopped,omitempty"`
 	// Admits lists the hosts that may replicate from the server, separated by spaces. It is empty
 	// if the hosts are unknown, or if the task itself grants access to the other site.
 	Admits string `json:"admits,omitempty"`

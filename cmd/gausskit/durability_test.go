@@ -104,7 +104,7 @@ func TestDurabilityNotInForce(t *testing.T) {
 
 func TestStatusDoesNotClaimADurabilityThatIsNotApplied(t *testing.T) {
 	for applied, want := range []string{"commits wait for 0 of the standbys", "each commit is confirmed by 1"} {
-		s := ha.ClusterStatus{Primary: "m1", Members: []ha.MemberReport{{Name: "m1", Alive: true, Status: ha.MemberStatus{State: ha.StatePrimary, SyncK: applied}}}}
+		s := ha.ClusterStatus{Primary: "m1", Members: []ha.MemberReport{{Name: "m1", Alive: true, Status: ha.MemberStatus{State: ha.StatePrimary, Writable: true, SyncK: applied}}}}
 		s.Settings.Durability.K = 1
 		if got := durability(&s); !strings.Contains(got, want) {
 			t.Errorf("with %d applied, status shows %q, want %q", applied, got, want)

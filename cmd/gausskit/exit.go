@@ -98,6 +98,10 @@ func (p *program) printError(cmd *cobra.Command, err error) {
 		fmt.Fprintln(p.errOut, p.storeAdvice(err))
 		fmt.Fprintln(p.errOut, "Each member reports its own state over HTTP, even without etcd: http://MEMBER:8008")
 	case exitUncertain:
+		if strings.HasPrefix(cmd.CommandPath(), cmd.Root().Name()+" sdr") { // sites that openGauss's tools run have no status
+			fmt.Fprintln(p.errOut, "Run gausskit sdr query to see both sites and the task in progress.")
+			return
+		}
 		fmt.Fprintln(p.errOut, "Run gausskit status to see operations in progress, and gausskit history to see their outcome.")
 	}
 }

@@ -133,6 +133,9 @@ func (p *historyCommand) writeTerms(terms []historyTerm) error {
 		if total := e.Phases.Total(); total > 0 {
 			took = total.Round(10 * time.Millisecond).String()
 		}
+		if e.Cause == "failover" && took != "" && e.Phases.Detected == 0 {
+			took = "at least " + took // the new primary had no sign of its predecessor
+		}
 		if e.Behind > 0 && e.Loss.Kind != ha.LossSafe {
 			lost = cell{"at least " + e.Behind.String(), red}
 		} else if e.Cause == "failover" && e.Loss.Kind != ha.LossSafe {
@@ -165,6 +168,23 @@ func (t *historyTerm) cause() string {
 		return t.Cause + " (" + t.fenced.String() + ")"
 	}
 	return termCause(&t.Reign)
+}
+
+// whyTermBegan returns the reason for a term as the history shows it: the term's record does not mention a power-off.
+func (p *program) whyTermBegan(ctx context.Context, store dcs.Store, r ha.Reign) string {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	offs, err := poweroff.List(ctx, store, p.options.cluster)
+	if err != nil || r.Actor != "" {
+		return r.Why
+	}
+	for _, off := range slices.Backward(offs) {
+		sameHistory := time.Duration(r.Wall-off.Wall).Abs() < time.Hour // a restore begins the terms again
+		if off.Term+1 == r.Term && off.Member == r.Former && sameHistory {
+			return off.String()
+		}
+	}
+	return r.Why
 }
 
 func powerOffNote(e poweroff.Entry) string {

@@ -101,6 +101,10 @@ func (p *memberCommand) checkMember(ctx context.Context, path string) error {
 	if err := cfg.Check(); err != nil {
 		return err
 	}
+	runsOpenGauss := cfg.Engine == member.OpenGauss && !cfg.Witness
+	if runsOpenGauss && cfg.Server.Programs == "" && p.env("GAUSSHOME") == "" { // programs that the file names may be on another host
+		return usage(fmt.Errorf("%s: server.programs: missing, and GAUSSHOME is not set, so the member would not start", path))
+	}
 	for _, w := range slices.Concat(cfg.Warnings(), cfg.HostWarnings(), cfg.TLSWarnings(ctx)) {
 		fmt.Fprintln(p.errOut, "warning:", w)
 	}

@@ -22,6 +22,9 @@ func forecastText(f *ha.FailoverForecast) string {
 	if f.LastResort {
 		text += " as a last resort despite damaged indexes"
 	}
+	if f.Despite != "" {
+		text += " as a last resort although " + f.Despite
+	}
 	if f.DelaySeconds > 0 {
 		text += fmt.Sprintf(" after a delay of %.0f s for repeated failovers", f.DelaySeconds)
 	}
@@ -58,7 +61,11 @@ func outageText(s *ha.ClusterStatus) string {
 	}
 	var parts []string
 	if o := s.ExpectedOutage; o != nil {
-		parts = append(parts, about(o.HostLostSeconds)+" if the primary's host is lost, "+about(o.ServerKilledSeconds)+" if its server crashes")
+		host := about(o.HostLostSeconds) + " if the primary's host is lost, "
+		if o.HostHungSeconds != 0 {
+			host = about(o.HostLostSeconds) + " if the primary's host loses power, " + about(o.HostHungSeconds) + " if it hangs, "
+		}
+		parts = append(parts, host+about(o.ServerKilledSeconds)+" if its server crashes")
 	}
 	if f := s.Failover; f != nil && f.HostLostSeconds > 0 {
 		parts = append(parts, fmt.Sprintf("at worst %.0f s, if every step takes its full timeout (promoteLimit alone is %g s)",

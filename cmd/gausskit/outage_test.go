@@ -12,8 +12,9 @@ import (
 
 func TestStatusShowsExpectedOutage(t *testing.T) {
 	for want, o := range map[string]ha.ExpectedOutage{
-		"about 1.4 s if the primary's host is lost, about 0.3 s if": {HostLostSeconds: 1.37, ServerKilledSeconds: 0.28},
-		"no estimate if the primary's host is lost, about 8.0 s if": {ServerKilledSeconds: 8},
+		"about 1.4 s if the primary's host is lost, about 0.3 s if":   {HostLostSeconds: 1.37, ServerKilledSeconds: 0.28},
+		"about 2.9 s if the primary's host loses power, about 24.6 s": {HostLostSeconds: 2.9, HostHungSeconds: 24.6},
+		"no estimate if the primary's host is lost, about 8.0 s if":   {ServerKilledSeconds: 8},
 	} {
 		var out strings.Builder
 		new(program).writeDetails(&out, &ha.ClusterStatus{ExpectedOutage: &o})
@@ -32,6 +33,7 @@ func TestForecastText(t *testing.T) {
 		"could lose the latest writes (asynchronous, 1 KiB behind)": {Successor: "m2", LossReason: "asynchronous", Behind: ha.KiB, HostLostSeconds: 80},
 		"m2 or m3 would be promoted by the managers' custom policy": {Successor: "m2", Candidates: []ha.MemberID{"m2", "m3"}},
 		"m2 would be promoted as a last resort":                     {Successor: "m2", LastResort: true},
+		"as a last resort although replay is paused":                {Successor: "m2", Despite: "replay is paused"},
 		"needs an operator if m3, which cannot be promoted":         {Successor: "m2", Blockers: []ha.MemberID{"m3"}},
 		"commits would then wait for another standby":               {Successor: "m2", Lossless: true},
 	} {

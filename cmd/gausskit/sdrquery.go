@@ -146,16 +146,22 @@ func (p *sdrCommands) writeSDR(s *sdr.Status) error {
 		}
 		alive := 0
 		for _, m := range x.Members {
-			if m.Seen {
+			if m.Seen && !m.Stopped {
 				alive++
 			}
 		}
 		writes := cell{"no", plainStyle}
-		if x.Writable {
+		if x.Writable && x.Blocked != "" {
+			writes = cell{"blocked", red}
+		} else if x.Writable {
 			writes = cell{"yes", green}
 		}
+		end := x.End.String()
+		if x.End == 0 {
+			end = "not known"
+		}
 		t.add(cell{x.Cluster, bold}, cell{text: string(x.Role)}, writes, cell{text: fmt.Sprintf("%d of %d", alive, len(x.Members))},
-			cell{text: x.End.String()}, cell{text: x.Partner})
+			cell{text: end}, cell{text: x.Partner})
 	}
 	t.write(p.program, p.out)
 	if s.Standby != "" {

@@ -35,6 +35,7 @@ func (p *program) statusCommand() *cobra.Command {
 				if p.options.output == outputJSON {
 					err = p.writeJSON(withAlarms(status))
 				} else {
+					status.Reign.Why = p.whyTermBegan(ctx, store, status.Reign)
 					p.writeHeading(p.out, &status)
 					p.writeDetails(p.out, &status)
 					p.writeMembers(p.out, &status)

@@ -400,6 +400,9 @@ func (p *storeCommands) recoverStore(ctx context.Context, client *control.Client
 func (p *storeCommands) awaitRecovery(ctx context.Context, client *control.Client, target *control.Node) error {
 	for {
 		if n := client.Status(ctx, target.Peer); n.Epoch > target.Epoch && n.Serves() {
+			if !p.awaitManager(ctx, ha.MemberID(target.Name)) {
+				fmt.Fprintf(p.errOut, "warning: the manager of %s has not reported to the new store yet\n", target.Name)
+			}
 			if p.options.output == outputJSON {
 				return p.writeJSON(n)
 			}
@@ -411,4 +414,27 @@ func (p *storeCommands) awaitRecovery(ctx context.Context, client *control.Clien
 				fmt.Errorf("the new store on %s is not running yet: check that its manager runs, and see gausskit store status", target.Name)}
 		}
 	}
+}
+
+// awaitManager waits until a member's manager has reported to the recovered store, because the operator's next command
+// is refused before that. It returns false if that takes too long.
+func (p *program) awaitManager(ctx context.Context, name ha.MemberID) (reported bool) {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	for !reported && wait.For(ctx, 200*time.Millisecond) {
+		_ = p.withStore(ctx, func(ctx context.Context, store dcs.Store) error { // the store has just started, so errors are retried
+			s, err := p.readStatus(ctx, store)
+			reported = err == nil && hasReported(&s, name)
+			return err
+		})
+	}
+	return reported
+}
+
+// hasReported is also true for a witness, and during a restore, which runs the store without the managers.
+func hasReported(s *ha.ClusterStatus, name ha.MemberID) bool {
+	isAbsent := func(m ha.MemberReport) bool {
+		return m.Name == name && (!m.Alive || m.Stale || m.Status.State == ha.StateStarting)
+	}
+	return (s.Pause != nil && s.Pause.Restore) || !slices.ContainsFunc(s.Members, isAbsent)
 }

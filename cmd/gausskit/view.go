@@ -134,6 +134,9 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 		if o := m.Order; o != nil {
 			say("running", "%s of %s, by %s since %s", o.Kind, m.Name, o.By, moment(o.Wall))
 		}
+		if job := m.Status.Work; job.What != "" && !m.Stale {
+			say("running", "on %s: %s, since %s", m.Name, job.What, strings.TrimSuffix(moment(job.Since)+": "+job.Progress, ": "))
+		}
 		if c := m.Status.Copy; c.Total > 0 && !m.Stale {
 			say("copying", "to %s: %s", m.Name, c)
 		}
@@ -181,7 +184,7 @@ func durability(s *ha.ClusterStatus) string {
 	}
 	for _, m := range s.Members {
 		serves := m.Name == s.Primary && m.Alive && m.Status.State == ha.StatePrimary
-		if serves && m.Status.SyncK < d.K {
+		if serves && m.Status.Writable && m.Status.SyncK < d.K { // only a writable server reports its synchronous set
 			return fmt.Sprintf("%s, durability.k is %d, but the primary reports that commits wait for %d of the standbys", mode, d.K, m.Status.SyncK)
 		}
 	}
@@ -227,6 +230,8 @@ func (p *program) writeMembers(w io.Writer, s *ha.ClusterStatus) {
 			role, state.style = cell{"former primary", yellow}, yellow
 		case m.Stale:
 			role.style, state = faint, cell{"unknown", red}
+		case !m.Status.Running && s.Pause != nil && s.Pause.Stopped:
+			state = cell{"stopped", yellow}
 		case !m.Status.Running && (m.Status.State == ha.StatePrimary || m.Status.State == ha.StateStandby):
 			state = cell{"no server", red}
 		case m.Name == s.Primary && m.Status.Writable:

@@ -79,7 +79,7 @@ func siteFamilies() []siteFamily {
 		each("site_takes_writes", "Whether a server of the site accepts writes. Absent when the site is unreachable.", func(x *sdr.Seen) (float64, bool) {
 			return number(x.Writable), x.Unseen == ""
 		}),
-		each("site_wal_position_bytes", "End of the site's WAL.", func(x *sdr.Seen) (float64, bool) { return float64(x.End), x.Unseen == "" }),
+		each("site_wal_position_bytes", "End of the site's WAL.", func(x *sdr.Seen) (float64, bool) { return float64(x.End), x.End != 0 }),
 		one("sites_rpo_bytes", "WAL that a failover to the standby site would lose now. Absent when that is not known.", func(s *sdr.Status) (float64, bool) {
 			return float64(s.RPO.Bytes), s.Standby != "" && s.RPO.Known
 		}),

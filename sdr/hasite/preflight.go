@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/network/logintrial"
@@ -80,10 +81,16 @@ func (s *Site) CheckAccess(ctx context.Context, other sdr.Site) error {
 		return ignoreUnsupported(err)
 	case ours.Differs(theirs):
 		return differ
+	case !to.Status.Running || to.Role == ha.RoleUnknown || hasAlarm(&there, to.Name, ha.AlarmCrashLoop):
+		return fmt.Errorf("hasite: the server of %s of %s does not accept connections: %s", to.Name, source.cluster, strings.Join(there.Alarms(), "; "))
 	}
 	return fmt.Errorf("hasite: %s of %s cannot log in to %s of %s at %s; check the network, that tls.ca has the authority of %[4]s, "+
 		"and replication.otherCluster (openGauss) or replication.networks (PostgreSQL) in %[4]s",
 		from.Name, s.cluster, to.Name, source.cluster, to.Status.Address)
+}
+
+func hasAlarm(st *ha.ClusterStatus, member ha.MemberID, code ha.AlarmCode) bool {
+	return slices.ContainsFunc(st.ActiveAlarms(), func(a ha.Alarm) bool { return a.Member == member && a.Code == code })
 }
 
 func (s *Site) unwrap() *Site { return s }

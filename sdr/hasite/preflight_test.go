@@ -153,3 +153,18 @@ func TestFormerStandbySiteBecomesTheSource(t *testing.T) {
 		}
 	})
 }
+
+func TestLoginToAStoppedServerNamesThatCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t)
+		l.run(sdr.Start(l.north, l.south))
+		l.answerTrials(l.north, "one").blocked.Store(true)
+		l.answerTrials(l.south, "one")
+		testkit.Must(t, l.south.admin.Pause(t.Context(), "keeps the server down"))
+		l.servers.Server(l.statusOf(l.south).Primary).Kill()
+		wait.For(t.Context(), 5*time.Second)
+		if err := l.north.CheckAccess(t.Context(), l.south); !strings.Contains(fmt.Sprint(err), "its server is not running") {
+			t.Errorf("CheckAccess = %v, want the state of the server", err)
+		}
+	})
+}

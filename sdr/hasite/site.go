@@ -91,6 +91,7 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 		out.Members = append(out.Members, sdr.Member{
 			Name: string(m.Name), Address: m.Status.Address, Role: m.Role.String(), State: m.Status.State.String(),
 			Admits: m.Status.Admits, Seen: m.Alive, Main: st.Source != nil && m.Name == st.Source.Main,
+			Stopped: m.Alive && !m.Stale && !m.Status.Running,
 		})
 		out.Writable = out.Writable || m.Alive && m.Status.Writable
 		if m.Name == st.Primary {
@@ -103,7 +104,11 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 	if on := known(st); on != nil {
 		out.Known = on.Addresses
 	}
-	out.Age = st.Settings.Heartbeat + st.Settings.StoreLimit // positions are published once per heartbeat
+	// Positions are published once per heartbeat, but the report of a manager that hangs stays until its lease expires.
+	out.Age = st.Settings.TTL + st.Settings.Heartbeat
+	if alarm, blocked := st.WritesBlocked(); blocked && out.Writable {
+		out.Blocked = alarm.Text
+	}
 	if f := st.Source; f != nil {
 		out.Refused = f.Refused
 		switch {
@@ -123,7 +128,7 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 			out.Role, out.Partner = sdr.RoleStandby, f.Cluster
 			out.Lag = f.Lag
 			out.LagTime = time.Duration(f.LagTime)
-			out.Safe = safe(st, now)
+			out.Safe = safe(f, now)
 			out.Unfit = unfit(st)
 		}
 		return out
@@ -165,22 +170,12 @@ func unfit(st *ha.ClusterStatus) string {
 	return strings.Join(why, "; ")
 }
 
-// safe returns the standby cluster's recovery point: every commit that the source acknowledged
-// before this time has reached the standby cluster. It uses only the main standby's report. The
-// main standby polls the source once per heartbeat, a poll can take [ha.Settings].StoreLimit plus a
-// second, and the report can be another heartbeat old.
-func safe(st *ha.ClusterStatus, now time.Time) time.Time {
-	f, set := st.Source, &st.Settings
-	reportAge, pollAge := set.Heartbeat+set.StoreLimit, set.Heartbeat+set.StoreLimit+time.Second
-	switch {
-	case f.Status.LSN == 0: // the main standby has never seen the primary
+// safe returns the standby cluster's recovery point, or zero if its main standby has no evidence of one.
+func safe(f *ha.SourceReport, now time.Time) time.Time {
+	if f.Status.Safe == 0 {
 		return time.Time{}
-	case f.Lag > 0:
-		return now.Add(-time.Duration(f.LagTime) - time.Second - reportAge) // subtract an extra second because LagTime has a resolution of one second
-	case f.Status.Lost != 0: // Lost is the time of the first failed poll, so the last successful poll was the one before it
-		return time.Unix(0, f.Status.Lost).Add(-pollAge - set.StoreLimit - time.Second)
 	}
-	return now.Add(-reportAge - pollAge)
+	return time.Unix(0, min(f.Status.Safe, now.UnixNano())) // that host's clock may be ahead
 }
 
 // Refuse implements [sdr.Site].

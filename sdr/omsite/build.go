@@ -50,15 +50,15 @@ func (s *Site) build(ctx context.Context, n *Node, report func(plan.Advance), ar
 			return context.Cause(ctx) // the build continues
 		}
 	}
-	last, err := ask(scripts.EndJob)
+	output, err := ask(scripts.EndJob)
 	switch {
 	case err != nil:
 		return err
 	case state == "":
 		return fmt.Errorf("%s: %s: %w", n.Name, path.Base(args[0]), errJobKilled)
 	case state != "0":
-		code, _ := strconv.Atoi(state) // 0 if the state is not a number; the error still includes the last output line
-		return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(args[0]), Exit: code, Line: last})
+		code, _ := strconv.Atoi(state) // 0 if the state is not a number; the error still includes the cause
+		return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(args[0]), Exit: code, Line: causeLine(output)})
 	}
 	return nil
 }

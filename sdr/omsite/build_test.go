@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
 
@@ -23,5 +24,24 @@ func TestStateOfABuild(t *testing.T) {
 		if got := strings.TrimSpace(string(out)); got != c.want || err != nil {
 			t.Errorf("%s: state = %q, %v, want %q", c.name, got, err, c.want)
 		}
+	}
+}
+
+func TestTablespaceScripts(t *testing.T) {
+	data := t.TempDir()
+	run := func(script string, args ...string) string {
+		out, err := exec.CommandContext(t.Context(), "sh", append([]string{"-euc", script, "sh"}, args...)...).CombinedOutput()
+		testkit.Must(t, err)
+		return string(out)
+	}
+	if got := run(scripts.ListLocations, data); got != "" {
+		t.Errorf("without tablespaces: %q, want no location", got)
+	}
+	run(`cd "$1"; mkdir pg_tblspc; : >file; ln -s "/srv/a b" pg_tblspc/1; ln -s "$1/pg_location/inner" pg_tblspc/2`, data)
+	if got, want := run(scripts.ListLocations, data), "/srv/a b\n"; got != want {
+		t.Errorf("locations = %q, want %q", got, want)
+	}
+	if got, want := run(scripts.ListUnwritable, data, data+"/new/dir", data+"/file/dir", data+"/pg_tblspc/2"), data+"/file/dir\n"+data+"/pg_tblspc/2\n"; got != want {
+		t.Errorf("unwritable directories = %q, want %q", got, want)
 	}
 }

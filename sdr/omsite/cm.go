@@ -59,7 +59,7 @@ func (s *Site) isManaged(ctx context.Context) (bool, error) {
 	case strings.Contains(text, "can't connect to cm_server"):
 		return false, nil
 	}
-	return false, fmt.Errorf("%s: cm_ctl query: %s", s.c.Name, cmp.Or(lastLine(text), "no output"))
+	return false, fmt.Errorf("%s: cm_ctl query: %s", s.c.Name, cmp.Or(causeLine(text), "no output"))
 }
 
 // stopFile is the file that "cm_ctl stop" creates in $GAUSSHOME/bin. While this file exists on a
@@ -104,7 +104,7 @@ func (s *Site) stopCM(ctx context.Context, how string, up bool) error {
 		}
 	}
 	if !stopped {
-		return fmt.Errorf("%s: cm_ctl stop did not stop CM: %s", s.c.Name, cmp.Or(lastLine(string(r.Stderr), string(r.Stdout)), "no output"))
+		return fmt.Errorf("%s: cm_ctl stop did not stop CM: %s", s.c.Name, cmp.Or(causeLine(string(r.Stderr), string(r.Stdout)), "no output"))
 	}
 	return nil
 }
@@ -137,6 +137,6 @@ func (s *Site) startCM(ctx context.Context, awaitServers bool) error {
 		if up, err := s.isManaged(ctx); up || err != nil {
 			return "", err
 		}
-		return "CM is not running: cm_ctl start: " + cmp.Or(lastLine(string(r.Stdout)+string(r.Stderr)), "no output"), nil
+		return "CM is not running: cm_ctl start: " + cmp.Or(causeLine(string(r.Stdout)+string(r.Stderr)), "no output"), nil
 	})
 }

@@ -4,6 +4,7 @@
 package omsite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -89,20 +90,20 @@ func (s *Site) runAny(ctx context.Context, timeout time.Duration, args ...string
 }
 
 func exitError(n *Node, program string, r plan.Result) error {
-	return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(program), Exit: r.Exit, Line: lastLine(string(r.Stderr), string(r.Stdout))})
+	return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(program), Exit: r.Exit, Line: causeLine(string(r.Stderr), string(r.Stdout))})
 }
 
-// lastLine returns the last informative line of output, searching the given texts in order. It
-// skips the boilerplate that gs_guc prints on every run or every failure.
-func lastLine(texts ...string) string {
+// causeLine returns the line of output that names the cause of a failure, or else the last informative one. It searches
+// the given texts in order, and skips the boilerplate that gs_guc prints on every run or every failure.
+func causeLine(texts ...string) string {
 	const limit = 300
-	return excerpt.Clip(excerpt.LastLineExcept(isBoilerplate, texts...), limit)
+	return excerpt.Clip(cmp.Or(excerpt.Cause(texts...), excerpt.LastLineExcept(isBoilerplate, texts...)), limit)
 }
 
 // isBoilerplate reports whether a line does not explain a failure.
 func isBoilerplate(line string) bool {
 	prefixes := []string{"The gs_guc run with the following arguments", `Try "gs_`, "Failure to perform gs_guc", "Failed instance information", "Total instances:"}
-	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(line, p) }) || strings.HasSuffix(line, "/"+confFile+"]")
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(line, p) }) || strings.HasSuffix(line, "/"+confFile+"]") || excerpt.IsNoise(line)
 }
 
 // sqlArgs returns the gsql command line. gsql connects as the cluster's user over the Unix socket
@@ -131,7 +132,7 @@ func (s *Site) sql(ctx context.Context, n *Node, statements string) (rows [][]st
 		return rows, fmt.Errorf("%s: gsql: %s", n.Name, message)
 	}
 	if r.Exit != 0 {
-		return rows, fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: "gsql", Exit: r.Exit, Line: lastLine(string(r.Stderr))})
+		return rows, fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: "gsql", Exit: r.Exit, Line: causeLine(string(r.Stderr))})
 	}
 	return rows, nil
 }
@@ -178,7 +179,7 @@ func (s *Site) isDown(ctx context.Context, n *Node) (bool, error) {
 	case strings.Contains(text, "no server running"), strings.Contains(text, "is not current server"):
 		return true, nil
 	}
-	return false, fmt.Errorf("%s: gs_ctl status: %s", n.Name, lastLine(text))
+	return false, fmt.Errorf("%s: gs_ctl status: %s", n.Name, causeLine(text))
 }
 
 // until polls a condition until it is met. While the condition is not met, the callback returns the

@@ -22,7 +22,7 @@ func (s *Site) shell(ctx context.Context, n *Node, stdin []byte, script string, 
 	defer cancel()
 	r, err := s.run(ctx, n, stdin, append([]string{"sh", "-euc", script, "sh"}, args...)...)
 	if err == nil && r.Exit != 0 && r.Exit != scripts.NotThere {
-		err = fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: "sh", Exit: r.Exit, Line: lastLine(string(r.Stderr))})
+		err = fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: "sh", Exit: r.Exit, Line: causeLine(string(r.Stderr))})
 	}
 	return r, err
 }

@@ -5,12 +5,14 @@ package omsite
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
+	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 	"github.com/gausskit/gausskit/sdr/omsite/internal/sitesim"
 )
 
@@ -124,6 +126,85 @@ func TestTablespaceUnderAnotherNameIsReported(t *testing.T) {
 		const want = "set pgxc_node_name = 'dn_north' on all servers of south"
 		if err := (streaming{south}).checkTablespaces(t.Context(), south.nodes()[0]); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("checkTablespaces = %v, want %q", err, want)
+		}
+	})
+}
+
+func (w *fake) configure(site, lines string) {
+	for _, h := range w.At(site) {
+		h.Files["/data/"+confFile] += lines
+	}
+}
+
+func TestFuturePrimaryMustSatisfyItsSynchronousList(t *testing.T) {
+	t.Parallel()
+	const strict = "most_available_sync = off\nsynchronous_standby_names = "
+	for lines, want := range map[string]string{
+		strict + "'ANY 2(*)'\n":                        "needs 2 of the site's own standbys, 1 can confirm",
+		strict + "'dn_1'\napplication_name = 'dn_2'\n": "needs 1 of the site's own standbys, 0 can confirm",
+		"synchronous_standby_names = ''\n":             "synchronous_standby_names is empty",
+	} {
+		newFake(t).simulate(t, func(t *testing.T, w *fake) {
+			w.configure("south", lines)
+			w.run(start)
+			w.wantNoChange(switchover, want)
+			w.configure("south", strict+"'DN_2'\napplication_name = 'dn_2'\n")
+			w.run(switchover)
+		})
+	}
+	newFake(t).simulate(t, func(t *testing.T, w *fake) {
+		w.configure("north", "synchronous_standby_names = ''\n")
+		w.wantNoChange(start, "synchronous_standby_names is empty")
+	})
+}
+
+func TestBlockedCommitsAreShown(t *testing.T) {
+	t.Parallel()
+	newFake(t).simulate(t, func(t *testing.T, w *fake) {
+		w.run(start)
+		w.configure("north", "most_available_sync = off\n")
+		w.configure("south", "most_available_sync = off\nsynchronous_standby_names = 'ANY 2(*)'\n")
+		north, south := w.sites()
+		if s := sdr.Query(t.Context(), north, south); s.Sites[0].Blocked != "" || !strings.Contains(s.Sites[1].Blocked, "after a promotion") {
+			t.Errorf("sites = %+v, want a warning about south only", s.Sites)
+		}
+		w.Hosts["n2"].Runs = false
+		if st := sdr.Query(t.Context(), north, south).Sites[0]; !st.Writable || !strings.Contains(st.Blocked, "commits on n1 are blocked") || !st.Members[1].Stopped {
+			t.Errorf("north = %+v, want blocked commits and n2 stopped", st)
+		}
+		w.configure("north", "synchronous_commit = local\n")
+		if st := sdr.Query(t.Context(), north, south).Sites[0]; st.Blocked != "" || !strings.Contains(strings.Join(st.Open, "; "), "n1 sends no WAL to south") {
+			t.Errorf("north = %+v, want commits that do not reach south", st)
+		}
+	})
+}
+
+func TestTablespaceDirectoriesAreCheckedBeforeTheConsent(t *testing.T) {
+	t.Parallel()
+	newFake(t).simulate(t, func(t *testing.T, w *fake) {
+		w.before = func(h *sitesim.Host, args []string) (plan.Result, bool) {
+			switch {
+			case slices.Contains(args, scripts.ListLocations), slices.Contains(args, scripts.ListUnwritable) && h.Name == "s2":
+				return plan.Result{Stdout: []byte("/srv/ts\n")}, true
+			}
+			return plan.Result{}, slices.Contains(args, scripts.ListUnwritable)
+		}
+		w.wantNoChange(start, "s2 of south cannot create or write to the directory of a tablespace of north: /srv/ts")
+	})
+}
+
+func TestFailedBuildNamesItsCause(t *testing.T) {
+	t.Parallel()
+	newFake(t).simulate(t, func(t *testing.T, w *fake) {
+		const cause = `could not create directory "/srv/ts": Permission denied`
+		w.before = func(_ *sitesim.Host, args []string) (plan.Result, bool) {
+			if slices.Contains(args, scripts.EndJob) {
+				return plan.Result{Stdout: []byte(cause + "\nauto build failed(/data).\n")}, true
+			}
+			return plan.Result{Stdout: []byte("1")}, slices.Contains(args, scripts.AskJob)
+		}
+		if err := w.runner(start).Run(t.Context()); err == nil || !strings.Contains(err.Error(), cause) {
+			t.Errorf("start = %v, want %q", err, cause)
 		}
 	})
 }

@@ -35,6 +35,8 @@ const status = `select 'gk', 'role', local_role, db_state, detail_information fr
 select 'gk', 'replay', term, lsn from pg_last_xlog_replay_location();
 select 'gk', 'receiver', state, peer_role, sender_flush_location, receiver_flush_location from pg_stat_get_wal_receiver();
 select 'gk', 'system', system_identifier from pg_control_system();
+select 'gk', 'sync', current_setting('synchronous_commit'), current_setting('most_available_sync'), current_setting('synchronous_standby_names');
+select 'gk', 'sender', state, sync_priority from pg_stat_replication;
 select 'gk', 'current', pg_current_xlog_location();`
 
 // server is the observed state of a node's server.
@@ -51,6 +53,9 @@ type server struct {
 	upper  wal.LSN // the last flush position that its upstream reported
 	peer   string  // role of the upstream server; empty if there is none
 	system string  // system identifier of its database
+
+	sync       *syncSettings // nil if unknown
+	confirming int           // the standbys of its synchronous list that stream from it
 }
 
 func (v server) isWritable() bool { return v.role == rolePrimary || v.role == roleNormal }
@@ -116,6 +121,12 @@ func (v *server) addRow(row []string) {
 		v.flush = max(v.flush, lsn(row[4]))
 	case row[0] == "system" && len(row) == 2:
 		v.system = row[1]
+	case row[0] == "sync" && len(row) >= 4:
+		v.sync = &syncSettings{commit: row[1], mostAvailable: row[2] == "on", names: strings.Join(row[3:], "|")}
+	case row[0] == "sender" && len(row) == 3:
+		if strings.EqualFold(row[1], "streaming") && row[2] != "0" {
+			v.confirming++
+		}
 	case row[0] == "current" && len(row) == 2:
 		v.flush = max(v.flush, lsn(row[1]))
 		if v.role == roleUnknown { // a starting server also reports Unknown, but returns no "current" row
@@ -157,6 +168,7 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 			State:   v.state,
 			Seen:    v.err == nil,
 			Main:    v.role == roleMain,
+			Stopped: v.down,
 		}
 		if v.down {
 			m.State = "stopped"
@@ -168,6 +180,9 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 		}
 	}
 	deriveRole(&st, all, r)
+	if s.c.Storage == "" {
+		noteCommits(&st, all)
+	}
 	return st, nil
 }
 

@@ -62,6 +62,11 @@ func (s *Site) readyFor(ctx context.Context, p sdr.Part) error {
 	if err := s.hasTools(ctx); err != nil {
 		return err
 	}
+	if s.c.Storage == "" && (p == sdr.PartOffer || p == sdr.PartTake) {
+		if err := unmet(streaming{s}.canLead(ctx)); err != nil {
+			return err
+		}
+	}
 	switch {
 	case p == sdr.PartJoin && s.c.Storage != "":
 		return sharedStorage{s}.checkRelease(ctx)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/regions"
 	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/sdr"
 )
 
@@ -145,5 +146,58 @@ func TestRelationLifecycle(t *testing.T) {
 	}
 	if out := w.p.Ask(w.p.Members[0], "select count(*) from t where i = -1"); strings.TrimSpace(out.Text) != "0" {
 		t.Errorf("a site that has left still gets what is written: %q", out.Text)
+	}
+}
+
+// TestSiteThatCannotLeadIsRefused lets the servers show that the refusals are true.
+func TestSiteThatCannotLeadIsRefused(t *testing.T) {
+	if !isReal {
+		t.Skip("needs real servers in GAUSSHOME")
+	}
+	w := newWorld(t)
+	if w == nil {
+		return // the test has already run in a separate network namespace
+	}
+	refused := func(want string) func(sdr.Task, error) {
+		return func(task sdr.Task, err error) {
+			t.Helper()
+			if err := w.runner(func(string) {}, task, err).Run(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+				t.Fatalf("%s = %v, want a refusal with %q", task.Plan.Name, err, want)
+			}
+		}
+	}
+	set := func(c *regions.Cluster, setting string) {
+		c.Must(c.Members[0], "gs_guc", "reload", "-D", c.Members[0].Dir, "-c", setting)
+		name, value, _ := strings.Cut(strings.ReplaceAll(setting, "'", ""), "=")
+		c.Eventually(setting, func() bool { return strings.TrimSpace(c.SQL(c.Members[0], "show "+name)) == value })
+	}
+	primary := w.p.Members[0]
+	space := filepath.Join(primary.Run, "space")
+	w.p.SQL(primary, "create tablespace outside location '"+space+"'")
+	testkit.Must(t, os.Chmod(space, 0o500)) // all hosts share the directory
+	refused("the directory of a tablespace of north: " + space)(sdr.Start(w.north, w.south))
+	testkit.Must(t, os.Chmod(space, 0o700))
+	w.p.SQL(primary, "drop tablespace outside")
+
+	w.run(sdr.Start(w.north, w.south))
+	set(w.s, "most_available_sync=off")
+	set(w.s, "synchronous_standby_names='absent'")
+	refused("0 can confirm")(sdr.Switchover(w.north, w.south))
+
+	set(w.p, "most_available_sync=off")
+	w.p.SQL(primary, "insert into t values (1)")
+	if st := sdr.Query(t.Context(), w.north, w.south).Sites[0]; st.Blocked != "" {
+		t.Errorf("north commits, but its state says: %s", st.Blocked)
+	}
+	w.p.Kill(w.p.Members[1])
+	w.p.Eventually("blocked commits", func() bool { return sdr.Query(t.Context(), w.north, w.south).Sites[0].Blocked != "" })
+	done := make(chan regions.Output)
+	go func() { done <- w.p.Ask(primary, "insert into t values (2)") }()
+	w.p.Eventually("a commit that waits", func() bool {
+		return strings.TrimSpace(w.p.SQL(primary, "select count(*) from pg_thread_wait_status where wait_status = 'wait wal sync'")) != "0"
+	})
+	set(w.p, "most_available_sync=on")
+	if out := <-done; out.Exit != 0 {
+		t.Errorf("the commit failed after most_available_sync was set: %s", out.Text)
 	}
 }

@@ -26,7 +26,7 @@ func (s sharedStorage) cmParameters(ctx context.Context, n *Node, action, part s
 	r, err := s.runWithin(ctx, toolTimeout, n, slices.Concat([]string{"sh", "-euc", scripts.OwnParameters, "sh", action, part}, args)...)
 	// A reload fails if the part is not running. The part then reads its file when it starts.
 	if failed := r.Exit != 0 && r.Exit != scripts.NotThere; err == nil && failed && action != "reload" {
-		err = fmt.Errorf("%s: cm_ctl %s --param %s: %s", n.Name, action, part, cmp.Or(lastLine(string(r.Stderr), string(r.Stdout)), "no output"))
+		err = fmt.Errorf("%s: cm_ctl %s --param %s: %s", n.Name, action, part, cmp.Or(causeLine(string(r.Stderr), string(r.Stdout)), "no output"))
 	}
 	return string(r.Stdout), r.Exit != scripts.NotThere, err
 }

@@ -213,7 +213,7 @@ func (s sharedStorage) promoteMain(ctx context.Context) error {
 				return v.node.Name + " is still replaying WAL", nil
 			}
 			r, err := s.run(ctx, v.node, nil, "gs_ctl", "failover", "-D", v.node.Dir)
-			return v.node.Name + ": gs_ctl failover: " + lastLine(string(r.Stderr), string(r.Stdout)), err
+			return v.node.Name + ": gs_ctl failover: " + causeLine(string(r.Stderr), string(r.Stdout)), err
 		}
 		return s.c.Name + " has no main standby", nil
 	})

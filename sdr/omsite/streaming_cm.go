@@ -44,7 +44,7 @@ func (s streaming) setStoreMode(ctx context.Context, value string) error {
 	}
 	text, err := s.cm(ctx, "ddb", "--put", path.Join("/", strings.TrimSpace(name), "CMServer", "backup_open"), value)
 	if err == nil && !strings.Contains(text, "command success") {
-		err = fmt.Errorf("%s: cm_ctl ddb --put: %s", s.c.Name, lastLine(text))
+		err = fmt.Errorf("%s: cm_ctl ddb --put: %s", s.c.Name, causeLine(text))
 	}
 	if err != nil {
 		return err
@@ -101,7 +101,7 @@ func (s streaming) setCMParameter(ctx context.Context, kind, setting string) err
 	if !s.skipsAnyNode(ctx) {
 		text, err := s.mustAny(ctx, "gs_guc", "set", "-Z", kind, "-N", "all", "-I", "all", "-c", setting)
 		if err == nil && strings.Contains(text, "Failure to perform") {
-			err = fmt.Errorf("%s: gs_guc set -Z %s: %s", s.c.Name, kind, lastLine(text))
+			err = fmt.Errorf("%s: gs_guc set -Z %s: %s", s.c.Name, kind, causeLine(text))
 		}
 		return err
 	}

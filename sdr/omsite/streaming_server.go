@@ -36,9 +36,6 @@ func (s streaming) start(ctx context.Context, n *Node, mode string) error {
 	if err != nil || r.Exit == 0 {
 		return err
 	}
-	if cause := sqlError(string(r.Stdout) + string(r.Stderr)); cause != "" { // the last line only refers to the log
-		r = plan.Result{Exit: r.Exit, Stderr: []byte(cause)}
-	}
 	return exitError(n, "gs_ctl", r)
 }
 

@@ -359,7 +359,7 @@ func (s streaming) notifyPrimary(ctx context.Context, n *Node, term uint64) erro
 			if err != nil {
 				return "", err
 			}
-			output = lastLine(string(r.Stderr), string(r.Stdout))
+			output = causeLine(string(r.Stderr), string(r.Stdout))
 		}
 		v = s.query(ctx, n)
 		if v.down || v.isWritable() {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/gausskit/gausskit/sdr"
@@ -49,6 +50,38 @@ func (s streaming) takeNodeName(ctx context.Context, n *Node, other sdr.Site) er
 		changes["application_name"] = own // otherwise the node name would name the slots of all servers
 	}
 	return s.set(ctx, n, nil, changes)
+}
+
+// CheckAccess returns an error if this site could not receive a copy of the other site's primary, because a node cannot
+// create the directory of a tablespace. A build would notice that only after it has deleted the data. CheckAccess
+// changes nothing, and checks nothing unless the other site is a [Site] with a primary and local storage.
+func (s *Site) CheckAccess(ctx context.Context, other sdr.Site) error {
+	source, ok := other.(*Site)
+	if !ok || s.c.Storage != "" {
+		return nil
+	}
+	all := source.servers(ctx)
+	i := slices.IndexFunc(all, server.isWritable)
+	if i < 0 {
+		return nil
+	}
+	r, err := source.shell(ctx, all[i].node, nil, scripts.ListLocations, all[i].node.Dir)
+	if err != nil || len(r.Stdout) == 0 {
+		return err
+	}
+	dirs := outputLines(r.Stdout)
+	return s.onEach(ctx, func(ctx context.Context, n *Node) error {
+		r, err := s.shell(ctx, n, nil, scripts.ListUnwritable, dirs...)
+		if err != nil || len(r.Stdout) == 0 {
+			return err
+		}
+		return fmt.Errorf("%s of %s cannot create or write to the directory of a tablespace of %s: %s; create it for the cluster's user",
+			n.Name, s.c.Name, source.c.Name, strings.Join(outputLines(r.Stdout), ", "))
+	})
+}
+
+func outputLines(out []byte) []string {
+	return strings.Split(strings.TrimSuffix(string(out), "\n"), "\n")
 }
 
 // checkTablespaces returns an error if a build has left a tablespace under another node name.

@@ -58,10 +58,10 @@ function showAlarms(s) {
 function showSites(x, own) {
   if (!x?.sites.some((s) => s.cluster === own)) return el("section", {});
   const site = (s) => {
-    const alive = (s.members || []).filter((m) => m.seen).length, fact = (name, value) => el("div", {}, el("dt", {}, name), el("dd", {}, value));
+    const alive = (s.members || []).filter((m) => m.seen && !m.stopped).length, fact = (name, value) => el("div", {}, el("dt", {}, name), el("dd", {}, value));
     return el("article", { class: `member ${s.unseen ? "down" : s.writable ? "primary" : ""}`, "aria-label": `site ${s.cluster}`, "data-key": s.cluster },
       el("div", { class: "row" }, el("h3", {}, s.cluster), el("span", { class: `badge ${s.unseen ? "bad" : s.writable ? "ok" : ""}` }, s.unseen ? "not seen" : s.role || "unknown"),
-        !s.unseen && el("span", { class: "quiet small" }, s.writable ? "accepts writes" : "accepts no writes")),
+        !s.unseen && el("span", { class: "quiet small" }, !s.writable ? "accepts no writes" : s.blocked ? "writes are blocked" : "accepts writes")),
       !s.unseen && el("dl", { class: "facts" }, fact("servers", `${alive} of ${s.members?.length || 0}`), fact("position", s.end)));
   };
   const measure = (key, text, m, target, bytes) => {

@@ -35,8 +35,8 @@ echo $! >"$job.pid"`
 const AskJob = `state=; if [ -e "$1.pid" ] && kill -0 "$(cat -- "$1.pid")" 2>/dev/null; then state=running; fi
 if [ -e "$1.exit" ]; then cat -- "$1.exit"; else echo $state; fi`
 
-// EndJob prints the last line of the job $1, and removes its state.
-const EndJob = `tail -n 1 -- "$1.log" 2>/dev/null || true; rm -f -- "$1.exit" "$1.pid"`
+// EndJob prints the end of the output of the job $1, and removes its state.
+const EndJob = `tail -c 32768 -- "$1.log" 2>/dev/null || true; rm -f -- "$1.exit" "$1.pid"`
 
 // OnOwnNode runs cm_ctl for the node on which the script runs.
 const OnOwnNode = `id=$(cm_ctl view -N | sed -n 's/^node://p'); exec cm_ctl "$@" -n "${id:?cm_ctl view shows no node}"`
@@ -92,6 +92,14 @@ const AnyTablespace = `[ ! -d "$1/pg_tblspc" ] || ls -A "$1/pg_tblspc"`
 
 // ListTablespaces prints the directories of relative tablespaces below $1 that are not empty.
 const ListTablespaces = `for d in "$1"/pg_location/*/PG_* "$1"/pg_location/*/*/PG_*; do [ ! -d "$d" ] || [ -z "$(ls -A "$d")" ] || echo "$d"; done`
+
+// ListLocations prints the directory of each tablespace of the data directory $1, except for the relative ones.
+const ListLocations = `for l in "$1"/pg_tblspc/*; do [ -L "$l" ] || continue
+d=$(readlink -- "$l"); case $d in "$1"/* | "$(readlink -f -- "$1")"/*) ;; /*) printf '%s\n' "$d" ;; esac; done`
+
+// ListUnwritable prints those of the given directories that the user can neither write to nor create.
+const ListUnwritable = `for d; do p=$d; while [ ! -e "$p" ] && [ ! -L "$p" ]; do p=$(dirname -- "$p"); done
+{ [ -d "$p" ] && [ -w "$p" ] && [ -x "$p" ]; } || printf '%s\n' "$d"; done`
 
 // RowMark is the first column of each row that the queries of package omsite return.
 const RowMark = "gk"

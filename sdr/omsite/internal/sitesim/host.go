@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/message/excerpt"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr/omsite/internal/scripts"
 )
@@ -108,7 +107,7 @@ func (h *Host) shell(w *World, script string, args []string, stdin string) plan.
 		return r
 	case scripts.ReadResources:
 		return printed(`{"resources": [{"name": "vip", "resources_type": "VIP", "float_ip": "%s"}]}`, VirtualIP)
-	case scripts.FindProgram:
+	case scripts.FindProgram, scripts.ListLocations:
 	case scripts.OnOwnNode:
 		if w.CM == nil {
 			return w.unknown("cm_ctl without CM")
@@ -125,7 +124,7 @@ func (h *Host) shell(w *World, script string, args []string, stdin string) plan.
 		return printed("%s", h.Files[args[0]+".exit"])
 	case scripts.EndJob:
 		delete(h.Files, args[0]+".exit")
-		return printed("%s", excerpt.LastLine(string(h.job.Stderr), string(h.job.Stdout)))
+		return printed("%s%s", h.job.Stdout, h.job.Stderr)
 	case scripts.BuildCascade:
 		return h.Control(w, append([]string{"build"}, args...))
 	default:

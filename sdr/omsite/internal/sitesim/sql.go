@@ -82,6 +82,20 @@ func (h *Host) execute(w *World, statement string, o *output) {
 		o.row("current", h.End())
 	case has("pg_current_xlog_location"):
 		o.row(h.End())
+	case has("'sync'"):
+		value := func(name, otherwise string) string {
+			if set, ok := h.setting(name); ok {
+				return set
+			}
+			return otherwise
+		}
+		o.row("sync", value("synchronous_commit", "on"), value("most_available_sync", "on"), value("synchronous_standby_names", "*"))
+	case has("'sender'"):
+		for _, down := range w.Hosts {
+			if down.Runs && down.Upstream == h && down.Role == roleStandby {
+				o.row("sender", "Streaming", 1)
+			}
+		}
 	case has("pg_stat_replication"):
 		h.listSenders(w, o)
 	case has("drop table"):
@@ -154,6 +168,7 @@ func (h *Host) executeDual(w *World, statement string, o *output) {
 		if h.Upstream != nil {
 			o.row("receiver", stateNormal, rolePrimary, h.Upstream.End(), h.End())
 		}
+	case has("'sync'"), has("'sender'"): // package omsite ignores these rows on shared storage
 	case has("query_node_reform_info"):
 		o.row(w.commands) // a reform finishes immediately
 	case has("pg_control_system"):

@@ -1,0 +1,32 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package hasite
+
+import (
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+func TestSafeTimeNeedsEvidence(t *testing.T) {
+	now := time.Unix(1000, 0)
+	for reported, want := range map[int64]time.Time{0: {}, 900e9: time.Unix(900, 0), 2000e9: now} {
+		source := &ha.SourceReport{Following: ha.Following{Source: ha.Source{Addresses: []string{"a"}}}, Status: ha.SourceStatus{LSN: 5, Safe: reported}}
+		if got := stateOf(&ha.ClusterStatus{Source: source}, now).Safe; !got.Equal(want) {
+			t.Errorf("with the report %d: Safe = %v, want %v", reported, got, want)
+		}
+	}
+}
+
+func TestStateShowsBlockedCommitsAndStoppedServers(t *testing.T) {
+	blocked := ha.Warnings{}.With(ha.AlarmWritesBlocked, "no standby")
+	st := stateOf(&ha.ClusterStatus{Term: 2, Primary: "m1", Writable: true, Reign: ha.Reign{Term: 2, Holder: "m1"}, Members: []ha.MemberReport{
+		{Name: "m1", Alive: true, Status: ha.MemberStatus{Running: true, Writable: true, Warnings: blocked}},
+		{Name: "m2", Alive: true},
+	}}, time.Now())
+	if !st.Writable || st.Blocked != "no standby" || st.Members[0].Stopped || !st.Members[1].Stopped {
+		t.Errorf("state = %+v, want it writable but blocked, and m2 stopped", st)
+	}
+}
