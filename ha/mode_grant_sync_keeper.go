@@ -276,6 +276,13 @@ func (sk *syncKeeper) keepsUp(s syncMembers, m *Member) bool {
 	return keepsUpWith(&sk.in.View.Obs, m.Name, sk.set.MaxLag) == ReasonEligible
 }
 
+// keepingUp counts the members that could confirm writes now, in a synchronous set of k.
+func (sk *syncKeeper) keepingUp(k int) int {
+	set := syncMembersOf(sk.c, sk.in.Self.Name, k)
+	set.slow, set.all = true, false
+	return sk.c.count(func(m *Member) bool { return sk.keepsUp(set, m) })
+}
+
 // copies returns how many standbys must confirm a write now.
 func (sk *syncKeeper) copies() int {
 	return copiesNeeded(sk.set.Durability.K, sk.state, sk.degraded, sk.degradedK)
@@ -305,12 +312,11 @@ func (sk *syncKeeper) degrade() {
 		sk.lackingSince = 0
 		return
 	}
-	set := syncMembersOf(sk.c, sk.in.Self.Name, sk.copies())
-	set.slow, set.all = true, false
-	have := sk.c.count(func(m *Member) bool { return sk.keepsUp(set, m) })
+	have := sk.keepingUp(sk.copies())
+	returned := max(have, sk.keepingUp(want.K)) // with Spread, a higher number can admit the primary's own zone
 	switch now := sk.copies(); {
-	case sk.degraded && have > now:
-		sk.degradedK = min(have, want.K)
+	case sk.degraded && returned > now:
+		sk.degradedK = min(returned, want.K)
 		sk.lackingSince = 0
 	case have >= now:
 		sk.lackingSince = 0
