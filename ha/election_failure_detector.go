@@ -137,7 +137,9 @@ func (fd *failureDetector) suspects() bool {
 		if fd.server.obsolete() && fd.publisher.published.Suspect == r.Term {
 			return true // keep the suspicion until the next observation; withdrawing it briefly would abort an election
 		}
-		silent := !o.Answers && (o.Running || !holderGivesUp(fd.c))
+		// A former primary keeps its server stopped until it can rejoin, so only an operator can make it vote.
+		overruled := replacementRequested(fd.c) && fd.c.Request.Force
+		silent := !o.Answers && (o.Running || !(holderGivesUp(fd.c) || overruled))
 		if !fd.server.fresh() || o.Data != DataPresent || o.Writable || silent {
 			return false // this member's observation says nothing about the holder
 		}
