@@ -123,7 +123,8 @@ func (a *Admin) Status(ctx context.Context) (ClusterStatus, error) {
 		return ClusterStatus{}, err
 	}
 	space, _ := storewatch.Space(ctx, a.store)
-	return statusAt(a.cluster, c, time.Now(), a.electionPolicy()).withSilent(a.silentMembers(ctx, c)).withWarnings(spaceWarnings(space)), nil
+	s := statusAt(a.cluster, c, time.Now(), a.electionPolicy())
+	return s.withSilent(a.silentMembers(ctx, c)).withWarnings(spaceWarnings(space)).advised(c), nil
 }
 
 // Settings returns the cluster's settings as stored, without defaults. [ClusterStatus].Settings has
@@ -151,7 +152,14 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 			latest.Send(out, c)
 		}
 	}()
-	return a.withStoreWarnings(ctx, a.watchSilence(ctx, a.statuses(ctx, out)))
+	readings := a.withStoreWarnings(ctx, a.watchSilence(ctx, a.statuses(ctx, out)))
+	return latest.Map(readings, func(r reading) ClusterStatus { return r.advised(r.records) })
+}
+
+// reading is a status that is being completed, with the records that it was derived from.
+type reading struct {
+	ClusterStatus
+	records *Cluster
 }
 
 // AwaitPrimary waits until the cluster has a primary that reports itself writable. If ctx is done

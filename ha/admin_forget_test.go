@@ -38,8 +38,8 @@ func TestDataIsLostButRecordsRemain(t *testing.T) {
 		if s.Missing == nil || s.Missing.SystemID != old || !slices.Equal(s.Missing.Unseen, []ha.MemberID{"m3"}) {
 			l.Fatalf("m3 may have the data: %+v\n%s", s.Missing, l.picture())
 		}
-		if a := strings.Join(s.Alarms(), "\n"); !strings.Contains(a, "start the managers of m3") || strings.Contains(a, "forget") {
-			l.Errorf("alarms = %s, want advice to start m3 and none to forget", a)
+		if a := adviceText(s); !strings.Contains(a, "Power on the host of m3") || strings.Contains(a, "forget") {
+			l.Errorf("advice = %s, want advice to start m3 and none to forget", a)
 		}
 		logs, logged := logged(zapcore.WarnLevel)
 		cfg := l.config("m3")
@@ -48,13 +48,16 @@ func TestDataIsLostButRecordsRemain(t *testing.T) {
 		short, cancel := context.WithTimeout(l.Context(), time.Minute)
 		defer cancel()
 		_, err := l.admin.AwaitPrimary(short)
-		for _, want := range []string{"no member has the cluster's database", old, "gausskit forget"} {
+		for _, want := range []string{"no member has the cluster's database", old} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				l.Errorf("AwaitPrimary: %v; want %q", err, want)
 			}
 			if p := l.nodes["m1"].Status().Problem; !strings.Contains(p, want) {
 				l.Errorf("problem of m1: %q", p)
 			}
+		}
+		if a := adviceText(l.status()); !strings.Contains(a, `"gausskit forget c1", which can lose`) {
+			l.Errorf("advice = %s, want the command forget with its loss", a)
 		}
 		if lines := texts(logs["m3"]); len(lines) != 2 || !strings.Contains(lines[1], "code:no-primary") ||
 			!strings.Contains(lines[0], "warn no member has the cluster's database "+old) {
@@ -277,4 +280,13 @@ func TestDataOutlivesItsRecords(t *testing.T) {
 			l.has(m, "a", "b")
 		}
 	})
+}
+
+// adviceText returns the remedies of a status, one in each line.
+func adviceText(s ha.ClusterStatus) string {
+	var b strings.Builder
+	for _, r := range s.Advice {
+		b.WriteString(r.Text + "\n")
+	}
+	return b.String()
 }

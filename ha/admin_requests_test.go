@@ -298,7 +298,7 @@ func TestApproval(t *testing.T) {
 		if s.Primary != "" || s.Term != 2 {
 			l.Fatalf("%s is primary in term %v", s.Primary, s.Term)
 		}
-		if a := s.Alarms(); len(a) == 0 || a[0] != "writes are blocked: the failover from "+string(second)+" waits for approval; run gausskit approve, or bring "+string(second)+" back" {
+		if a := s.Alarms(); len(a) == 0 || a[0] != "writes are blocked: the failover from "+string(second)+" waits for approval" {
 			l.Errorf("alarms = %q, want the wait for approval first", a)
 		}
 		plan, err := l.admin.Plan(l.Context(), ha.Order{Kind: ha.OrderApprove})

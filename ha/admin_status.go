@@ -69,6 +69,8 @@ type ClusterStatus struct {
 	// Warnings holds problems that the program reading the status has detected itself, such as a
 	// full store. They do not come from a member, but are listed among the alarms.
 	Warnings Warnings `json:"warnings,omitzero"`
+	// Advice has the remedies for the active alarms; see [Advise].
+	Advice []Remedy `json:"advice,omitempty"`
 }
 
 // Degradation describes how far a cluster's durability is below its settings.
@@ -122,10 +124,10 @@ func StatusOf(name string, c *Cluster) ClusterStatus { return StatusAt(name, c, 
 
 // StatusAt is like [StatusOf], and also considers the failovers that are recent at the given time.
 func StatusAt(name string, c *Cluster, now time.Time) ClusterStatus {
-	return statusAt(name, c, now, nil)
+	return statusAt(name, c, now, nil).advised(c)
 }
 
-// statusAt takes the managers' policy, or nil if it is unknown or the default.
+// statusAt takes the managers' policy, or nil if it is unknown or the default. Its result has no advice yet.
 func statusAt(name string, c *Cluster, now time.Time, policy Policy) ClusterStatus {
 	s := ClusterStatus{
 		Cluster: name, Revision: c.Revision, Primary: c.Grant.Holder, Term: c.Reign.Term,

@@ -14,7 +14,7 @@ func TestAdviceWithoutACandidate(t *testing.T) {
 	lags := Verdict{Member: "m2", Reason: ReasonLag, Timeline: 2, LSN: 100}
 	ahead := Verdict{Member: "m1", Reason: ReasonDowntime, Timeline: 2, LSN: 200}
 	obsolete := Verdict{Member: "m1", Reason: ReasonDowntime, Timeline: 1, LSN: 300}
-	const end, start, force = "downtime m1 --end", "start the last primary", "a forced failover"
+	const end, start, force = "m1 is in downtime", "lack commits of the last primary", "a forced failover"
 	for name, c := range map[string]struct {
 		verdicts        []Verdict
 		requested       MemberID
@@ -39,29 +39,12 @@ func TestAdviceWithoutACandidate(t *testing.T) {
 				}
 			}
 			if count != len(want) {
-				t.Errorf("%s: got %q, want the fixes %q in that order", name, text, want)
+				t.Errorf("%s: got %q, want the clauses %q in that order", name, text, want)
 			}
 		}
 		e, records := Election{Verdicts: c.verdicts}, Cluster{Reign: Reign{Term: 1, Holder: "m3", Promoted: true, Released: c.planned, Exact: c.planned, End: 200}, Members: []Member{{Name: "m3"}}}
-		check(e.advice(&records), c.advice)
+		check(e.explanation(&records), c.advice)
 		check(e.refusal(c.requested), c.refusal)
-	}
-}
-
-func TestRecoveryOffersForceOnlyIfWaitingCannotHelp(t *testing.T) {
-	for name, c := range map[string]struct {
-		member Member
-		force  bool
-	}{
-		"starting":     {Member{Known: true, SessionRev: 2, StatusRev: 3}, false},
-		"in downtime":  {Member{Known: true, SessionRev: 2, StatusRev: 3, DowntimeRev: 1}, false},
-		"absent":       {Member{}, true},
-		"has lost WAL": {Member{Known: true, SessionRev: 2, StatusRev: 3, Status: MemberStatus{Short: 1}}, true},
-	} {
-		c.member.Name = "m1"
-		if text := (&Cluster{Members: []Member{c.member}}).recoveryWaitText([]MemberID{"m1"}); strings.Contains(text, "--force") != c.force {
-			t.Errorf("%s: the alarm is %q, want it to offer --force: %t", name, text, c.force)
-		}
 	}
 }
 
@@ -74,9 +57,9 @@ func TestStandbysThatRebuildAreNotElecting(t *testing.T) {
 	}
 }
 
-func TestReplacedHostIsPreferredToAFailover(t *testing.T) {
+func TestReplacedHostIsNamedAsTheCause(t *testing.T) {
 	s := ClusterStatus{Members: []MemberReport{{Name: "m2", Alive: true, Status: MemberStatus{Short: 1, ProblemCode: cause.DuplicateName}}}}
-	if text := s.lostWAL(); !strings.Contains(text, "old host") || strings.Contains(text, "failover") {
-		t.Errorf("the advice is %q, want the old host and no failover", text)
+	if text := s.lostWAL(); !strings.Contains(text, "old server of m2") {
+		t.Errorf("the cause is %q, want the old server of m2", text)
 	}
 }

@@ -22,7 +22,7 @@ func (s *ClusterStatus) allAlarms() []Alarm {
 	}
 	s.writeAlarms(&l)
 	s.clusterAlarms(&l)
-	s.Group.alarms(&l, s.awaitsFirstElection() || l.has(AlarmStarting))
+	s.Group.alarms(&l, s.awaitsFirstElection() || l.has(AlarmStarting), s.unlessCutOff())
 	s.Backups.Failed.alarms(&l)
 	if s.Source != nil {
 		s.Source.alarms(&l)
@@ -95,8 +95,8 @@ func (s *ClusterStatus) primaryStale() bool {
 
 // stoppedAlarms adds the alarms of a stopped cluster. A server that is not running is no fault then.
 func (s *ClusterStatus) stoppedAlarms(l *alarmList) {
-	l.add(AlarmClusterStopped, "%s: the cluster is stopped (by %s: %s); %s",
-		blockedText, display.OneLine(s.Pause.By, 60), display.OneLine(s.Pause.Reason, 200), s.Pause.stopAdvice()).Since = display.Time(s.Pause.Wall)
+	l.add(AlarmClusterStopped, "%s: the cluster is stopped (by %s: %s)",
+		blockedText, display.OneLine(s.Pause.By, 60), display.OneLine(s.Pause.Reason, 200)).Since = display.Time(s.Pause.Wall)
 	if s.Missing != nil { // a start would not help
 		l.add(AlarmDataMissing, "%s: there is no primary: %s", blockedText, s.Missing)
 	}
@@ -115,12 +115,11 @@ func (s *ClusterStatus) stoppedAlarms(l *alarmList) {
 	}
 }
 
-func (g *GroupReport) alarms(l *alarmList, starting bool) {
+func (g *GroupReport) alarms(l *alarmList, starting bool, unless string) {
 	switch {
 	case g == nil, g.Minority == nil && starting:
 	case g.Minority == nil && !g.Majority:
-		l.add(AlarmMajorityLost,
-			"%s: the group has lost its majority; start the missing members, or let one member continue alone with gausskit run-mode", blockedText)
+		l.add(AlarmMajorityLost, "%s%s: the group has lost its majority", blockedText, unless)
 	case g.Minority == nil:
 	case g.Minority.Founding && g.Minority.Step != MinorityDone:
 		l.add(AlarmGroupCopying, "the group is being set up: only %s has the data until it has been copied to a majority", g.Minority.Survivor)
@@ -134,10 +133,10 @@ func (g *GroupReport) alarms(l *alarmList, starting bool) {
 func (r *SourceReport) alarms(l *alarmList) {
 	switch {
 	case r.Rival.Address != "":
-		l.add(AlarmSuperseded, "superseded: %s at %s was promoted to replace this cluster, which keeps its data and accepts no writes; follow %[1]s with gausskit sdr start -m disaster_standby, or abandon it with gausskit promote-cluster --force",
+		l.add(AlarmSuperseded, "superseded: %s at %s was promoted to replace this cluster, which keeps its data and accepts no writes",
 			r.Cluster, r.Rival.Address)
 	case r.held():
-		l.add(AlarmNoSource, "this cluster accepts no writes and follows no other cluster; run gausskit follow-cluster or gausskit promote-cluster")
+		l.add(AlarmNoSource, "this cluster accepts no writes and follows no other cluster")
 	case r.Main == "":
 		l.add(AlarmNoMainStandby, "standby cluster of %s: there is no main standby", r.Cluster)
 	case r.Status.Lost != 0:
@@ -151,7 +150,7 @@ func (r *SourceReport) alarms(l *alarmList) {
 func (r *PartnerReport) alarms(l *alarmList) {
 	switch {
 	case r.Newer:
-		l.add(AlarmPartnerWritable, "%s at %s was promoted to replace this cluster, and both accept writes; run gausskit resume to stop this one",
+		l.add(AlarmPartnerWritable, "%s at %s was promoted to replace this cluster, and both accept writes, because this one is paused",
 			r.Cluster, r.Status.Address)
 	case r.Status.Writable:
 		l.add(AlarmPartnerWritable, "%s at %s accepts writes, too; stop it, or make it follow this cluster", r.Cluster, r.Status.Address)
@@ -163,7 +162,7 @@ func (r *PartnerReport) alarms(l *alarmList) {
 
 func (f BackupFailure) alarms(l *alarmList) {
 	if f.At != 0 {
-		l.add(AlarmBackupUnusable, "the last verification of a backup failed: %s; correct this, and run gausskit backup verify again",
+		l.add(AlarmBackupUnusable, "the last verification of a backup failed: %s",
 			display.OneLine(f.Cause, maxProblemText)).Since = display.Time(f.At)
 	}
 }
@@ -179,7 +178,7 @@ func (s *ClusterStatus) forecastAlarms(l *alarmList) {
 	switch {
 	case f.Obstacle == "", f.Limited && l.has(AlarmAutoPaused), s.storeIsFull():
 	case f.Limited:
-		l.add(AlarmFailoverLimit, "the next automatic failover would be refused: %s; find the cause with gausskit history, then run gausskit resume", f.Obstacle)
+		l.add(AlarmFailoverLimit, "the next automatic failover would be refused: %s", f.Obstacle)
 	case !l.has(AlarmNoCandidate) && !firstCopies:
 		l.add(AlarmNoCandidate, "no member could take over from %s: %s", s.Primary, display.OneLine(f.Obstacle, maxProblemText))
 	}

@@ -30,14 +30,14 @@ func (wr *warner) checkForgotten() {
 	pause, downtime := Warning{Code: AlarmLongPause}, Warning{Code: AlarmLongDowntime}
 	if byOperator := wr.c.Paused() && !p.Automatic && !p.Stopped; byOperator && forgotten(p.Wall, p.Until, now, longPause) {
 		pause.Since = time.Unix(0, p.Wall)
-		pause.Text = fmt.Sprintf("automatic failover has been paused for more than an hour (by %s: %s); run gausskit resume",
+		pause.Text = fmt.Sprintf("automatic failover has been paused for more than an hour (by %s: %s)",
 			display.OneLine(p.By, 60), display.OneLine(p.Reason, 200))
 	}
 	names := wr.c.namesOf(func(m *Member) bool {
 		return m.Down() && forgotten(m.Downtime.Wall, m.Downtime.Until, now, longDowntime)
 	})
 	if len(names) > 0 {
-		downtime.Text = fmt.Sprintf("in downtime for more than a day: %s; run gausskit downtime %s --end", display.Names(names), names[0])
+		downtime.Text = fmt.Sprintf("in downtime for more than a day: %s", display.Names(names))
 	}
 	wr.Own = wr.Own.Put(pause).Put(downtime)
 }

@@ -58,7 +58,7 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 	case s.Writable && m.Status.getsData():
 		l.addMember(AlarmRejoining, m.Name, "its data is being copied or rewound from %s", s.Primary)
 	case !m.Status.Running && m.Status.State == StateFenced && s.Writable && !l.has(AlarmDatabaseReplaced):
-		l.addMember(AlarmServerDown, m.Name, "its server is not running, because its data is not the cluster's; gausskit reinit --force %s moves that data aside and copies the primary's", m.Name)
+		l.addMember(AlarmServerDown, m.Name, "its server is not running, because its data is not the cluster's")
 	case !m.Status.Running:
 		l.addMember(AlarmServerDown, m.Name, "its server is not running")
 	case m.Status.receivesWAL(), m.Status.Writable && m.Status.State != StateShadow:

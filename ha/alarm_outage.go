@@ -17,7 +17,7 @@ import (
 const blockedText = "writes are blocked"
 
 // upgradeStopsServer is the cause of blocked writes while a major upgrade converts the primary.
-const upgradeStopsServer = "its server is stopped for a major upgrade, as planned; gausskit upgrade --status shows the progress"
+const upgradeStopsServer = "its server is stopped for a major upgrade, as planned"
 
 // writeAlarms adds an alarm if clients cannot commit. The alarm gives the reason.
 func (s *ClusterStatus) writeAlarms(l *alarmList) {
@@ -27,7 +27,7 @@ func (s *ClusterStatus) writeAlarms(l *alarmList) {
 		l.add(AlarmSplitBrain, "split brain: %s and %s both accept writes; stop one of them immediately", shadow.Primary, shadow.Split)
 	case s.Term == 0 && shadow.Primary != "", s.Source != nil:
 	case s.NeedsApproval:
-		l.add(AlarmApprovalNeeded, "%s: the failover from %s waits for approval; run gausskit approve, or bring %[2]s back",
+		l.add(AlarmApprovalNeeded, "%s: the failover from %s waits for approval",
 			blockedText, s.Reign.Holder).Since = s.noPrimarySince()
 	case s.Term == 0 && len(s.Members) == 0:
 		l.add(AlarmNoCluster, "the store has no cluster %q", s.Cluster)
@@ -147,13 +147,25 @@ func (s *ClusterStatus) awaitsFounder(m *MemberStatus) bool {
 }
 
 // servedByStandbys reports whether enough standbys stream from the primary in quorum mode to
-// confirm its commits. Such a primary needs neither its lease nor its manager.
+// confirm its commits. Such a primary needs neither its lease nor its manager, and nor does the leader of a DCF group.
+// In fail-safe mode, a primary without a lease continues while all other members follow it.
 func (s *ClusterStatus) servedByStandbys() bool {
-	if !s.Reign.Quorum || !s.Reign.Promoted || s.Reign.Released {
+	if s.Group != nil {
+		last := s.member(s.Reign.Holder)
+		return s.Group.Majority && last != nil && last.unseen()
+	}
+	pledged := !s.Reign.Quorum && s.Reign.FailSafe != nil
+	if !(s.Reign.Quorum || pledged) || !s.Reign.Promoted || s.Reign.Released {
 		return false
 	}
 	if _, full := s.Warnings.Get(AlarmStoreFull); full {
 		return false // the standbys cannot update their reports
+	}
+	if pledged {
+		return len(s.Members) > 1 && !slices.ContainsFunc(s.Members, func(m MemberReport) bool {
+			streams := m.Alive && !m.Stale && m.Status.State == StateStandby && m.Status.Streaming
+			return m.Name != s.Reign.Holder && !streams
+		})
 	}
 	n := 0
 	for i := range s.Members {
@@ -170,6 +182,10 @@ func (s *ClusterStatus) servedByStandbys() bool {
 // out of sight. They may then be committing on the other side of a network partition.
 func (s *ClusterStatus) unlessCutOff() string {
 	unseen := func(m MemberReport) bool { return !m.Alive || !m.SilentSince.IsZero() }
+	seen := len(slices.DeleteFunc(slices.Clone(s.Members), unseen))
+	if s.Group != nil && seen < len(s.Members) && (s.Group.Majority || 2*seen < len(s.Members)) {
+		return ", unless the members that do not report are only cut off from the store"
+	}
 	needsNoLease := s.Reign.Promoted && !s.Reign.Released && (s.Reign.Quorum || s.Reign.FailSafe != nil)
 	if m := s.member(s.Reign.Holder); !needsNoLease || m == nil || !unseen(*m) {
 		return ""
@@ -205,7 +221,7 @@ func (s *ClusterStatus) noPrimaryCause() string {
 	case s.traits().operation == operationStart:
 		return last + s.startingCause()
 	case s.Pause != nil:
-		return last + "; automatic failover is paused: run gausskit resume or gausskit failover"
+		return last + "; automatic failover is paused"
 	}
 	return last + s.electionProblem() + s.lostWAL()
 }
@@ -214,7 +230,7 @@ func (s *ClusterStatus) noPrimaryCause() string {
 func (s *ClusterStatus) otherDatabase() string {
 	for i := range s.Members {
 		if m := &s.Members[i]; m.Alive && m.Status.Data == DataPresent {
-			return fmt.Sprintf("; %s has a different database, so if a major upgrade is in progress, run gausskit upgrade --status first", m.Name)
+			return fmt.Sprintf("; %s has a different database, as during a major upgrade", m.Name)
 		}
 	}
 	return ""
@@ -227,7 +243,7 @@ func (s *ClusterStatus) lostWAL() string {
 		switch m := &s.Members[i]; {
 		case !m.Alive || m.Status.Short == 0:
 		case m.Status.ProblemCode == cause.DuplicateName:
-			return fmt.Sprintf("; the old server of %s may have the latest commits, so start the last primary, or stop the new manager of %[1]s and start the one on its old host", m.Name)
+			return fmt.Sprintf("; the old server of %s may have the latest commits", m.Name)
 		default:
 			names = append(names, m.Name)
 		}
@@ -235,8 +251,7 @@ func (s *ClusterStatus) lostWAL() string {
 	if names == nil {
 		return ""
 	}
-	return fmt.Sprintf("; WAL was lost on %s, as after a restore from a snapshot or a start by hand; run gausskit failover with the member that has the most WAL, "+
-		"and add --force only if that is refused while all members are running", display.Names(names))
+	return fmt.Sprintf("; WAL was lost on %s, as after a restore from a snapshot or a start by hand", display.Names(names))
 }
 
 // electionProgress says what the standbys do after they have lost contact with the primary.
@@ -299,15 +314,15 @@ func (s *ClusterStatus) startingCause() string {
 		return "; the cluster is starting" // any member may become the primary
 	}
 	if m := s.member(s.Reign.Holder); m == nil || !m.Alive {
-		return fmt.Sprintf("; the cluster is starting and waits for %s: start its manager, or run gausskit failover", s.Reign.Holder)
+		return fmt.Sprintf("; the cluster is starting and waits for %s, whose manager is not running", s.Reign.Holder)
 	} else if oneOf(m.Status.Data, DataNone, DataBroken) {
-		return fmt.Sprintf("; the cluster is starting and waits for %s, which has no data: mount its volume, or run gausskit failover", m.Name)
+		return fmt.Sprintf("; the cluster is starting and waits for %s, which has no data", m.Name)
 	}
 	if lost := s.lostWAL(); lost != "" {
 		return "; the cluster is starting" + lost
 	}
 	if problem := s.electionProblem(); problem != "" {
-		return "; the cluster is starting" + problem + "; run gausskit resume to let any member be elected"
+		return "; the cluster is starting" + problem
 	}
 	return "; the cluster is starting"
 }

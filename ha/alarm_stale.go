@@ -98,14 +98,15 @@ func (s ClusterStatus) withSilent(silent map[MemberID]time.Time) ClusterStatus {
 // watchSilence forwards each status, marking the members whose lease renewal is overdue. It resends
 // the last status when a manager stops or resumes renewing, because the store sends no update for
 // these events.
-func (a *Admin) watchSilence(ctx context.Context, statuses <-chan ClusterStatus) <-chan ClusterStatus {
+func (a *Admin) watchSilence(ctx context.Context, statuses <-chan reading) <-chan reading {
 	type silence = map[MemberID]time.Time
-	return latest.Poll[ClusterStatus, silence]{
-		Every: silenceInterval, Combine: ClusterStatus.withSilent,
-		Needed: func(last ClusterStatus, silent silence) bool {
+	return latest.Poll[reading, silence]{
+		Every:   silenceInterval,
+		Combine: func(r reading, silent silence) reading { return reading{r.withSilent(silent), r.records} },
+		Needed: func(last reading, silent silence) bool {
 			return len(silent) > 0 || a.detectsSilence(last.Settings)
 		},
-		Check: func(last ClusterStatus, silent silence) (silence, bool) {
+		Check: func(last reading, silent silence) (silence, bool) {
 			limited, cancel := context.WithTimeout(ctx, last.Settings.StoreLimit)
 			defer cancel()
 			c, err := a.load(limited)

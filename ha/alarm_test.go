@@ -153,7 +153,10 @@ func TestAlarmEndsWithItsCause(t *testing.T) {
 func TestSingleSynchronousMemberIsBlocked(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(1, withSettings(ha.Settings{}, ha.Durability{K: 1, Quorum: true}))
-		l.blockedWithin(10*time.Second, "add a member, or allow commits without a standby: gausskit edit-config --set durability.degrade=5s")
+		l.blockedWithin(10*time.Second, "too few members that can confirm commits")
+		if a := adviceText(l.status()); !strings.Contains(a, "add a member") || !strings.Contains(a, "--set durability.k=0") {
+			t.Errorf("advice = %s, want another member, or a lower durability", a)
+		}
 		if err := l.admin.SetConfig(l.Context(), func(s *ha.Settings) { s.Durability.Degrade = 5 * time.Second }); err != nil {
 			t.Fatal(err)
 		}

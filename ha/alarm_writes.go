@@ -257,7 +257,7 @@ func streams(o *Observation, name MemberID) bool {
 	return slices.ContainsFunc(o.Receivers, func(r Receiver) bool { return r.Member == name && r.Streaming })
 }
 
-// blockedCause says why the primary cannot commit, and how to fix the problem.
+// blockedCause says why the primary cannot commit.
 func (cm *commitMonitor) blockedCause() string {
 	v, o := &cm.in.View, &cm.in.View.Obs
 	tooFew := streamingStandbys(o) < o.Sync.K
@@ -273,7 +273,7 @@ func (cm *commitMonitor) blockedCause() string {
 	case o.WritesRefused != "":
 		return o.WritesRefused
 	case v.Health.Unwritable != "":
-		return "its server cannot write (" + v.Health.Unwritable + "); check for a full or failed disk, or run gausskit switchover"
+		return "its server cannot write (" + v.Health.Unwritable + ")"
 	case tooFew && cm.c.standbysConvert():
 		return upgradeAwaitsStandby
 	case tooFew:
@@ -287,8 +287,7 @@ func (cm *commitMonitor) blockedCause() string {
 			stalled = append(stalled, name)
 		}
 	}
-	return fmt.Sprintf("synchronous standbys are connected but do not confirm commits (%s); check their hosts, disks and network, or restart them with gausskit restart",
-		display.Names(stalled))
+	return fmt.Sprintf("synchronous standbys are connected but do not confirm commits (%s)", display.Names(stalled))
 }
 
 // awaitsStandbys reports whether the primary itself works, so that the cause lies with its standbys.
@@ -301,29 +300,21 @@ func (cm *commitMonitor) awaitsStandbys() bool {
 // missingStandbys describes a synchronous set in which too few standbys stream.
 func (cm *commitMonitor) missingStandbys() string {
 	var states []string
-	o, fix := &cm.in.View.Obs, "start or repair a standby"
+	o := &cm.in.View.Obs
 	for i := range cm.c.Members {
 		m := &cm.c.Members[i]
 		if m.Name == cm.in.Self.Name || (streams(o, m.Name) && !m.Status.DataCheck.NoSync) {
 			continue
 		}
 		states = append(states, string(m.Name)+" "+m.whyNotConfirming())
-		if m.Alive() && !m.Status.holdsRejoin() && m.Status.getsData() && m.Status.ProblemCode != cause.UpstreamFailed {
-			fix = "wait for the copy"
-		}
 	}
 	if len(states) == 0 && cm.c.awaitsFormerMembers() {
 		states = []string{notJoinedText}
 	} else if len(states) == 0 {
-		states, fix = []string{"the cluster has too few members that can confirm commits"}, "add a member"
+		states = []string{"the cluster has too few members that can confirm commits"}
 	}
-	if cm.c.has(func(m *Member) bool { return m.Alive() && m.Status.holdsRejoin() }) {
-		fix = "resolve the alarm rejoin-held first, because this primary may lack data"
-	} else if cm.set.Durability.Degrade == 0 {
-		fix += ", or allow commits without a standby: gausskit edit-config --set durability.degrade=5s"
-	}
-	return fmt.Sprintf("%d of %d required synchronous standbys are streaming (%s); %s",
-		streamingStandbys(o), o.Sync.K, display.OneLine(strings.Join(states, ", "), 300), fix)
+	return fmt.Sprintf("%d of %d required synchronous standbys are streaming (%s)",
+		streamingStandbys(o), o.Sync.K, display.OneLine(strings.Join(states, ", "), 300))
 }
 
 // whyNotConfirming says in a few words why a member does not confirm commits.

@@ -79,7 +79,7 @@ func (k Keys) RevertConversion(c *Cluster) dcs.Txn {
 }
 
 // upgradeAwaitsStandby is the cause of blocked writes after a major upgrade has converted the primary.
-const upgradeAwaitsStandby = "the standbys are restarting with the new major version, as planned; gausskit upgrade --status shows the progress"
+const upgradeAwaitsStandby = "the standbys are restarting with the new major version, as planned"
 
 // standbysConvert reports whether the upgraded primary is waiting for running standbys that still have
 // the old database and report no problem.

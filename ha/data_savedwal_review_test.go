@@ -174,13 +174,6 @@ func TestAutomaticRejoinNeedsTheResultOfItsSourceCheck(t *testing.T) {
 	}
 }
 
-func TestHeldRejoinOffersReinitLast(t *testing.T) {
-	text := (&holdError{saved: SavedWAL{Member: "m1"}, promotable: true}).Error()
-	if keep := strings.Index(text, "failover --force m1"); keep < 0 || strings.Index(text, "reinit m1") < keep {
-		t.Errorf("alarm = %q, want the command that keeps the data before the one that discards it", text)
-	}
-}
-
 func TestGroupHistoryDoesNotShowAFork(t *testing.T) {
 	elected, restored := TermEntry{Reign: Reign{Elected: 3, Cause: causeElected}}, TermEntry{Reign: Reign{Elected: 2, Cause: causeRestored}}
 	for name, x := range map[string]struct {

@@ -184,15 +184,14 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 	}
 	if h == HoldStarting && cd.reached(cd.openSince.Add(blockedAfter)) {
 		return cause.Election,
-			fmt.Sprintf(`%swaiting up to %v for the server of %s, which may have more WAL; "gausskit failover MEMBER" promotes another member without that WAL`,
+			fmt.Sprintf("%swaiting up to %v for the server of %s, which may have more WAL",
 				noElection, cd.set.PromoteLimit, display.Names(cd.c.namesOf(cd.elector().mayHaveMoreWAL)))
 	}
 	if h == HoldNoCandidate {
-		return cause.NoCandidate, h.problem() + cd.election.advice(cd.c)
+		return cause.NoCandidate, h.problem() + cd.election.explanation(cd.c)
 	}
 	if name := cd.c.promotedByHand(); h == HoldOutdated && name != "" {
-		return cause.Election, noElection + string(name) + " is on a timeline that the records lack, as after pg_ctl promote, a restore by hand or lost records; " +
-			`run "gausskit failover --force MEMBER" with the member whose data you keep`
+		return cause.Election, noElection + string(name) + " is on a timeline that the records lack, as after pg_ctl promote, a restore by hand or lost records"
 	}
 	return h.problemCode(), h.problem()
 }

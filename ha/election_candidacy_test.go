@@ -41,7 +41,7 @@ func TestRecoveryNamesWhatKeepsRunningMembersFromReporting(t *testing.T) {
 	paused := func(c *ha.Cluster) { c.PauseRev, c.Pause = 4, ha.Pause{By: "operator", Starting: true} }
 	c := records(3, refilled(false), back, paused, inDowntime("m1", 0), of("m1", silent), of("m3", silent))
 	got := ha.MakePlan("c", c, ha.Order{Kind: ha.OrderFailover, To: "m2"}, nil).Refused
-	if !strings.Contains(got, "gausskit downtime m1 --end") || !strings.Contains(got, "gausskit resume") || strings.Contains(got, "--force") {
-		t.Errorf("refusal = %q, want the end of the downtime and of the pause, and no forced failover", got)
+	if !strings.Contains(got, "m1 is in downtime") || !strings.Contains(got, "during a pause") || strings.Contains(got, "--force") {
+		t.Errorf("refusal = %q, want the downtime and the pause, and no forced failover", got)
 	}
 }

@@ -14,8 +14,8 @@ import (
 
 // statuses sends the status for each version of the records, until their channel is closed. It sends another
 // when a failover limit or a cool-down expires, because that changes the forecast but no record.
-func (a *Admin) statuses(ctx context.Context, records <-chan *Cluster) <-chan ClusterStatus {
-	out := make(chan ClusterStatus, 1)
+func (a *Admin) statuses(ctx context.Context, records <-chan *Cluster) <-chan reading {
+	out := make(chan reading, 1)
 	go func() {
 		defer close(out)
 		var (
@@ -35,7 +35,7 @@ func (a *Admin) statuses(ctx context.Context, records <-chan *Cluster) <-chan Cl
 			s := statusAt(a.cluster, c, time.Now(), a.electionPolicy())
 			if changed || (!reflect.DeepEqual(s.Failover, sent) && a.checkStore(ctx) == nil) {
 				sent = s.Failover
-				latest.Send(out, s)
+				latest.Send(out, reading{s, c})
 			}
 			due = nil
 			if len(c.Failovers) > 0 {

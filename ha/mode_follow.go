@@ -418,7 +418,7 @@ func (rc *remoteCluster) sourceProblem() (code, text string) {
 	case s.LookedAt == 0, rc.c.Following.held():
 	case rc.keepsWrites() && rc.stalled():
 		return cause.SourceLacksWrites, "cannot follow " + rc.c.Following.Cluster +
-			", which may lack writes that this cluster acknowledged; to discard them, run gausskit sdr start -m disaster_standby"
+			", which may lack writes that this cluster acknowledged"
 	case s.Alien:
 		return cause.SourceDiffers, "the servers of " + rc.c.Following.Cluster + " hold a different database"
 	case s.Far.Address == "":

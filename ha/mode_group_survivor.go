@@ -381,7 +381,7 @@ func (d groupArbiter) dutyHeld() {
 	}
 	d.stay()
 	if d.c.MinorityRev == 0 {
-		d.groupProblem(cause.NotInGroup, "its server is kept stopped because its node is not in the group: add it with gausskit group")
+		d.groupProblem(cause.NotInGroup, "its server is kept stopped because its node is not in the group")
 		d.dropGrant()
 		return
 	}

@@ -258,7 +258,7 @@ func (d storageArbiter) dutyStorageStarting() {
 	case !d.in.Self.CanShare:
 		d.setProblem(cause.NoStorageEngine, "the cluster's settings have Arbitration shared storage, which this member's engine does not support")
 	case awaitsRestore && d.c.Identity.SystemID != "" && (d.in.Self.Source == nil || d.in.Self.CanInit):
-		d.setProblem(cause.EarlierRecords, "the storage waits for a restore, but the store has the records of an earlier database; run gausskit forget")
+		d.setProblem(cause.EarlierRecords, "the storage waits for a restore, but the store has the records of an earlier database")
 	case awaitsRestore && d.in.Self.CanInit:
 		d.createDatabase()
 	case awaitsRestore:

@@ -136,5 +136,5 @@ func (n *Node) Cluster() (ClusterStatus, bool) {
 		s.Primary = by.Primary
 		s.Writable = true
 	}
-	return s.withLocal(&by), true
+	return s.withLocal(&by).advised(c), true
 }

@@ -212,7 +212,7 @@ func (n *Node) logPause(c *Cluster) {
 	case c.PauseRev == 0:
 		n.log.Info("the cluster is no longer paused")
 	case p.Automatic:
-		n.log.Warn("automatic failover has paused itself; run gausskit resume to enable it again", zap.String("reason", p.Reason))
+		n.log.Warn("automatic failover has paused itself", zap.String("reason", p.Reason))
 	default:
 		n.log.Info("the cluster is paused", zap.String("by", p.By), zap.String("reason", p.Reason))
 	}

@@ -179,13 +179,12 @@ type holdError struct {
 }
 
 func (e *holdError) Error() string {
-	keep := "saves the rows that are needed, and"
-	if e.promotable {
-		keep = fmt.Sprintf(`keeps its data instead of the primary's with "gausskit failover --force %s", or`, e.saved.Member)
+	state := "does not rejoin until an operator decides which data to keep"
+	if !e.promotable {
+		state = "may have commits that the primary lacks, and cannot be promoted"
 	}
-	// The commands come before the path, because the text of an alarm is cut off when it is long.
-	return fmt.Sprintf(`does not rejoin until an operator %s discards its data with "gausskit reinit %s": %s, and the primary lacks %s`,
-		keep, e.saved.Member, e.why, e.saved)
+	// The path comes last, because the text of an alarm is cut off when it is long.
+	return fmt.Sprintf("%s: %s, and the primary lacks %s", state, e.why, e.saved)
 }
 
 func (e *holdError) ProblemCode() string {

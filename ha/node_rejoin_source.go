@@ -114,8 +114,7 @@ type sourceError struct {
 }
 
 func (e *sourceError) Error() string {
-	return fmt.Sprintf("the data of %[1]s was not replaced, because the data of %[2]s is damaged and %[1]s may have the only intact copy; "+
-		"switch over to an intact member, or accept the damage with \"gausskit reinit --force %[1]s\": %[3]s", e.member, e.source, e.damage)
+	return fmt.Sprintf("the data of %[1]s was not replaced, because the data of %[2]s is damaged and %[1]s may have the only intact copy: %[3]s", e.member, e.source, e.damage)
 }
 
 func (e *sourceError) ProblemCode() string { return cause.HeldSourceDamaged }

@@ -369,16 +369,12 @@ type MissingData struct {
 	EmbeddedStore bool `json:"embeddedStore,omitempty"`
 }
 
-// String describes the problem and how to fix it.
+// String describes the problem.
 func (d *MissingData) String() string {
 	if len(d.Unseen) == 0 {
-		step := "run gausskit forget"
-		if d.EmbeddedStore {
-			step = "run gausskit set-aside on every host"
-		}
-		return fmt.Sprintf("no member has the cluster's database %s: check that the data volumes are mounted; to restore a backup or start over, stop the managers and %s", d.SystemID, step)
+		return fmt.Sprintf("no member has the cluster's database %s", d.SystemID)
 	}
-	return fmt.Sprintf("no running member has the cluster's database %s: start the managers of %s, which may have it", d.SystemID, display.Names(d.Unseen))
+	return fmt.Sprintf("no running member has the cluster's database %s; the managers of %s are not running, and they may have it", d.SystemID, display.Names(d.Unseen))
 }
 
 // missingData checks the statuses that the running managers have published. It returns nil if a

@@ -64,11 +64,11 @@ func (a *Admin) WatchStore(ctx context.Context) <-chan Warnings {
 
 // withStoreWarnings adds the warnings about the store to each status, and sends the last status
 // again whenever those warnings change.
-func (a *Admin) withStoreWarnings(ctx context.Context, statuses <-chan ClusterStatus) <-chan ClusterStatus {
+func (a *Admin) withStoreWarnings(ctx context.Context, statuses <-chan reading) <-chan reading {
 	if _, ok := a.store.(dcs.SpaceReporter); !ok {
 		return statuses
 	}
-	return latest.Combine(statuses, a.WatchStore(ctx), ClusterStatus.withWarnings)
+	return latest.Combine(statuses, a.WatchStore(ctx), func(r reading, w Warnings) reading { return reading{r.withWarnings(w), r.records} })
 }
 
 // withWarnings returns the status with the given warnings added. The status must not already have

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/message/storeadvice"
 )
 
 // exitCode is the exit status of a command. docs/reference/command.md has the same table.
@@ -76,8 +77,10 @@ func codeOf(err error) exitCode {
 
 // printError prints an error, followed by advice that depends on its exit code.
 func (p *program) printError(cmd *cobra.Command, err error) {
+	outage := p.storeOutage(cmd.Context(), err)
+	p.writeOutageJSON(cmd, outage)
 	// Remove the package prefix, which matters only to programmers.
-	text := strings.ReplaceAll("\n"+p.withoutTransportErrors(cmd.Context(), err).Error(), "\nha: ", "\n")[1:]
+	text := strings.ReplaceAll("\n"+outage.Error, "\nha: ", "\n")[1:]
 	label := "gausskit: "
 	for line := range strings.SplitSeq(strings.ReplaceAll(text, ": ha: ", ": "), "\n") {
 		p.wrapped(p.errOut, label, words(strings.ReplaceAll(line, "\t", "    ")), plainStyle)
@@ -95,8 +98,11 @@ func (p *program) printError(cmd *cobra.Command, err error) {
 	case exitUsage:
 		fmt.Fprintf(p.errOut, "Run %s --help for usage.\n", cmd.CommandPath())
 	case exitStore:
-		fmt.Fprintln(p.errOut, p.storeAdvice(err))
-		fmt.Fprintln(p.errOut, "Each member reports its own state over HTTP, even without etcd: http://MEMBER:8008")
+		p.writeAdvice(p.errOut, outage.Advice)
+		if len(outage.Advice) == 0 {
+			fmt.Fprintln(p.errOut, p.storeAdvice(err))
+		}
+		fmt.Fprintln(p.errOut, "Each member reports its own state at its address http.listen (port 8008 by default), even without the store.")
 	case exitUncertain:
 		if strings.HasPrefix(cmd.CommandPath(), cmd.Root().Name()+" sdr") { // sites that openGauss's tools run have no status
 			fmt.Fprintln(p.errOut, "Run gausskit sdr query to see both sites and the task in progress.")
@@ -118,8 +124,7 @@ func (p *program) storeAdvice(err error) string {
 		keys := strings.TrimSuffix(p.etcd.Prefix, "/") + "/" + p.etcd.Scope
 		return fmt.Sprintf("Check store.user, store.password and store.tls. The etcd user needs access to the keys under %s, and gausskit list needs access to the whole prefix (docs/deploy/store.md#permissions).", plain(keys))
 	}
-	return fmt.Sprintf("Check that etcd is running at %s, and that --etcd or store.endpoints has the right addresses.",
-		plain(strings.Join(p.etcd.Endpoints, ", ")))
+	return plain(storeadvice.External(p.etcd.Endpoints)[0].Text)
 }
 
 // explainRefusal prints why each member is or is not eligible, unless a single reason explains why

@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,6 +25,7 @@ type alarmExplanation struct {
 	Severity ha.Severity  `json:"severity,omitempty"`
 	CausedBy []string     `json:"causedBy,omitempty"` // the probable root causes, such as "manager-down on m2"
 	Remedies []string     `json:"remedies"`           // what to do, best match first
+	Advice   []ha.Remedy  `json:"advice,omitempty"`   // the same remedies with their steps, for a cluster's current alarms
 	Pages    []string     `json:"pages,omitempty"`
 }
 
@@ -49,32 +52,70 @@ func (p *program) explainCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return p.explain(explanations(&status))
+				return p.explainCluster(&status)
 			})
 		},
 	}
 }
 
-// explanations returns advice for a cluster's alarms, and for any pause that keeps the alarms from
-// clearing.
+// explanations returns a cluster's alarms with their remedies, root cause first.
 func explanations(s *ha.ClusterStatus) []alarmExplanation {
-	all, pauseExplained := []alarmExplanation{}, false
-	for _, a := range remedy.Diagnose(s.ActiveAlarms(), s.Reign.Holder) {
-		e := explanation(a.Text, remedy.ForAlarm(a.Alarm, s))
+	alarms := s.ActiveAlarms()
+	symptoms := make([]remedy.Symptom, len(alarms))
+	for i, a := range alarms {
+		symptoms[i] = remedy.Symptom{Code: string(a.Code), Member: string(a.Member), ProblemCode: a.ProblemCode}
+	}
+	all := []alarmExplanation{}
+	for _, f := range remedy.Diagnose(symptoms, string(s.Reign.Holder)) {
+		a := alarms[f.Index]
+		e := explanation(a.Text, slices.Concat(remedy.ForCode(string(a.Code)), remedy.ForCode(a.ProblemCode)))
 		e.Code, e.Severity = a.Code, a.Severity
-		for _, root := range a.Roots {
-			e.CausedBy = append(e.CausedBy, alarmName(root.Code, root.Member))
+		e.Remedies = []string{} // the manual's advice is for any cluster
+		for _, r := range s.Advice {
+			if slices.Contains(r.Ends, f.Index) {
+				e.Remedies = append(e.Remedies, r.Text)
+				e.Advice = append(e.Advice, r)
+			}
+		}
+		for _, root := range f.Roots {
+			e.CausedBy = append(e.CausedBy, alarmName(alarms[root].Code, alarms[root].Member))
 		}
 		all = append(all, e)
-		pauseExplained = pauseExplained || a.Code == ha.AlarmAutoPaused || a.Code == ha.AlarmLongPause
-	}
-	if s.Pause != nil && len(all) > 0 && !pauseExplained {
-		all = append(all, alarmExplanation{
-			Alarm:    "paused " + pauseText(s.Pause),
-			Remedies: []string{"No failover happens and no server is started until the pause ends: gausskit resume"},
-		})
 	}
 	return all
+}
+
+// explainCluster prints the alarms, and then the remedies in the order in which to try them.
+func (p *program) explainCluster(s *ha.ClusterStatus) error {
+	all := explanations(s)
+	if p.options.output == outputJSON || len(all) == 0 {
+		return p.explain(all)
+	}
+	for _, e := range all {
+		p.wrapped(p.out, "", words(e.Alarm), bold)
+		if len(e.CausedBy) > 0 {
+			p.wrapped(p.out, "  ", "Probably a consequence of "+plain(strings.Join(e.CausedBy, " and "))+"; fix that first.", plainStyle)
+		}
+		for _, page := range e.Pages {
+			fmt.Fprintln(p.out, "  "+p.paint(faint, page))
+		}
+	}
+	p.writeAdvice(p.out, s.Advice)
+	return unexplained(all)
+}
+
+// writeAdvice prints remedies as a numbered list.
+func (p *program) writeAdvice(w io.Writer, advice []ha.Remedy) {
+	if len(advice) > 0 {
+		fmt.Fprintln(w, "What to do; try a later item only if the earlier ones do not help:")
+	}
+	for i, r := range advice {
+		color := plainStyle
+		if r.Loses != "" {
+			color = red
+		}
+		p.wrapped(w, fmt.Sprintf("%3d. ", i+1), plain(r.Text), color)
+	}
 }
 
 func explanation(text string, found []remedy.Remedy) alarmExplanation {
@@ -89,12 +130,6 @@ func explanation(text string, found []remedy.Remedy) alarmExplanation {
 
 // explain prints explanations. It fails if there is no advice for one of the alarms.
 func (p *program) explain(all []alarmExplanation) error {
-	unknown := 0
-	for _, e := range all {
-		if len(e.Remedies) == 0 {
-			unknown++
-		}
-	}
 	if p.options.output == outputJSON {
 		return p.writeJSON(all)
 	}
@@ -103,15 +138,22 @@ func (p *program) explain(all []alarmExplanation) error {
 	}
 	for _, e := range all {
 		p.wrapped(p.out, "", words(e.Alarm), bold)
-		if len(e.CausedBy) > 0 { // its own advice would lead away from the cause
-			e.Remedies = []string{"Probably a consequence of " + plain(strings.Join(e.CausedBy, " and ")) + "; fix that first."}
-			e.Pages = e.Pages[:min(len(e.Pages), 1)]
-		}
 		for _, do := range e.Remedies {
 			p.wrapped(p.out, "  ", do, plainStyle)
 		}
 		for _, page := range e.Pages {
 			fmt.Fprintln(p.out, "  "+p.paint(faint, page))
+		}
+	}
+	return unexplained(all)
+}
+
+// unexplained returns an error if one of the alarms has neither advice nor a known cause.
+func unexplained(all []alarmExplanation) error {
+	unknown := 0
+	for _, e := range all {
+		if len(e.Remedies) == 0 && len(e.CausedBy) == 0 {
+			unknown++
 		}
 	}
 	if unknown > 0 {

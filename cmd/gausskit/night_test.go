@@ -20,7 +20,7 @@ func TestCommandsExplainAnIncident(t *testing.T) {
 	l.servers.Server(first).Kill()
 	l.eventually(func(s *ha.ClusterStatus) bool { return !s.Writable && len(s.Alarms()) > 0 })
 	l.run("list").wants(t, exitDone, "writes are blocked on "+string(first), ", paused", "no server")
-	l.run("explain").wants(t, exitDone, "paused by anna since", "no server is started until the pause ends: gausskit resume")
+	l.run("explain").wants(t, exitDone, "the pause by anna", `"gausskit resume"`)
 	l.run("resume", "-y").wants(t, exitDone)
 	now := l.eventually(func(s *ha.ClusterStatus) bool { return s.Writable && s.Pause == nil && len(s.Alarms()) == 0 })
 

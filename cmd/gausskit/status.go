@@ -40,12 +40,9 @@ func (p *program) statusCommand() *cobra.Command {
 					p.writeDetails(p.out, &status)
 					p.writeMembers(p.out, &status)
 					p.writeAlarms(p.out, &status)
+					p.writeAdvice(p.out, status.Advice)
 				}
-				alarms := status.ActiveAlarms()
-				if len(alarms) > 0 && p.screen.out && err == nil {
-					fmt.Fprintln(p.errOut, p.paint(faint, "Run gausskit explain for advice."))
-				}
-				return cmp.Or(err, check.result(status.Cluster, alarms))
+				return cmp.Or(err, check.result(status.Cluster, status.ActiveAlarms()))
 			})
 		},
 	}

@@ -65,39 +65,11 @@ func (p *storeCommands) withNodes(cmd *cobra.Command, f func(context.Context, *c
 		return usage(err)
 	}
 	defer client.Close()
-	report := inspectStore(cmd.Context(), p.embedded, client)
+	report := client.Inspect(cmd.Context())
 	if err = f(cmd.Context(), client, &report); errors.Is(err, control.ErrRefused) {
 		return &codedError{exitRefused, err}
 	}
 	return err
-}
-
-// withoutTransportErrors replaces an error about an embedded store that has no leader by what its
-// nodes report, one per line. It returns other errors unchanged.
-func (p *program) withoutTransportErrors(ctx context.Context, err error) error {
-	if p.embedded == nil || codeOf(err) != exitStore || !errors.Is(err, dcs.ErrUnavailable) {
-		return err
-	}
-	cfg, failed := p.embedded.EmbeddedConfig()
-	if failed != nil {
-		return err
-	}
-	client, failed := control.NewClient(cfg)
-	if failed != nil {
-		return err
-	}
-	defer client.Close()
-	r := inspectStore(ctx, p.embedded, client)
-	if r.Leader != "" || ctx.Err() != nil {
-		return err
-	}
-	lines := []string{"store unavailable: " + r.Problems[0]}
-	for _, n := range r.Nodes {
-		if n.Problem != "" {
-			lines = append(lines, n.Name+": "+n.Problem)
-		}
-	}
-	return errors.New(strings.Join(lines, "\n"))
 }
 
 func refusedf(format string, args ...any) error {
@@ -110,9 +82,10 @@ func (p *storeCommands) storeStatusCommand() *cobra.Command {
 		Short: "Show the nodes of the embedded store, their roles and their sizes",
 		Args:  noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return p.withNodes(cmd, func(_ context.Context, _ *control.Client, r *control.Report) error {
+			return p.withNodes(cmd, func(ctx context.Context, _ *control.Client, r *control.Report) error {
 				if p.options.output != outputJSON {
 					p.writeStore(r)
+					p.writeAdvice(p.out, embeddedAdvice(ctx, p.embedded, r))
 				} else if err := p.writeJSON(r); err != nil {
 					return err
 				}

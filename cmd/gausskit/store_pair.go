@@ -30,18 +30,6 @@ func lonePeer(c *member.Config, r *control.Report) *control.Node {
 	return nil
 }
 
-// inspectStore is like Inspect. For two hosts, it does not advise a recovery, which can lose the other host's writes.
-func inspectStore(ctx context.Context, c *member.Config, client *control.Client) control.Report {
-	r := client.Inspect(ctx)
-	lost, own := lonePeer(c, &r), r.Newest()
-	intact := own != nil && !own.Obsolete && !own.DiskFull // otherwise the problem names the damage
-	if lost != nil && intact {
-		r.Problems[0] = fmt.Sprintf("the store has no leader, and %s, the other of two hosts, is unreachable. If it will not return, "+
-			"see docs/deploy/two-hosts.md#continue-without-a-confirmation", lost.Name)
-	}
-	return r
-}
-
 // pairClient returns a client of a node. The caller closes its idle connections.
 func pairClient(c *member.Config, node *control.Node) (pair.Client, error) {
 	cfg, err := c.EmbeddedConfig()

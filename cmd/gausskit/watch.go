@@ -153,6 +153,7 @@ func (p *watchCommand) learn(l *live, keys ha.Keys, u dcs.Update) error {
 		l.problem = nil
 		next := ha.StatusAt(p.options.cluster, c, time.Now())
 		next.Warnings = l.store
+		next.Advice = ha.Advise(c, next)
 		for _, text := range append(changes(l.status, &next), alarmChanges(l.status, &next)...) {
 			l.events = append(l.events, event{now, text})
 		}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/message/remedy"
 )
 
 // storeTimeout is the timeout for a read from the store.
@@ -27,7 +26,7 @@ type Status struct {
 	AcceptedAlarms []ha.Alarm `json:"acceptedAlarms,omitempty"`
 	// WritesBlocked says that clients cannot commit, even if Writable is true.
 	WritesBlocked bool `json:"writesBlocked"`
-	// Remedies has advice for each alarm, at the same index. An entry is empty if the manual has no
+	// Remedies has the texts of Advice for each alarm, at the same index. An entry is empty if there is no
 	// advice.
 	Remedies []string `json:"remedies"`
 	// Stale is the reason why the store is unavailable. When it is set, the other fields are the
@@ -52,20 +51,12 @@ func statusOfCluster(s ha.ClusterStatus, stale string) Status {
 	}
 	_, out.WritesBlocked = s.WritesBlocked()
 	out.Remedies = make([]string, len(out.ActiveAlarms))
-	for i, a := range out.ActiveAlarms {
-		out.Remedies[i] = advice(remedy.ForAlarm(a, &s))
+	for _, r := range s.Advice {
+		for _, i := range r.Ends {
+			out.Remedies[i] = strings.TrimSpace(out.Remedies[i] + " " + r.Text)
+		}
 	}
 	return out
-}
-
-// advice joins remedies into plain text.
-func advice(found []remedy.Remedy) string {
-	texts := make([]string, len(found))
-	for i, r := range found {
-		do, _ := r.Text()
-		texts[i] = strings.TrimSuffix(do, ".") + "."
-	}
-	return strings.Join(texts, " ")
 }
 
 // admin returns the admin of a cluster that this handler serves.

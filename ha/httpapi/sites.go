@@ -36,7 +36,9 @@ func (h *Handler) getSites(http.ResponseWriter, *http.Request, caller) (any, err
 func siteRemedies(s *sdr.Status) []string {
 	out := make([]string, len(s.Alarms))
 	for i := range min(len(out), len(s.AlarmCodes)) {
-		out[i] = advice(remedy.ForCode(s.AlarmCodes[i]))
+		for _, r := range remedy.ForCode(s.AlarmCodes[i]) {
+			out[i] = r.Sentences("")
+		}
 	}
 	return out
 }

@@ -91,3 +91,15 @@ func (p Poll[A, B]) Forward(a <-chan A) <-chan A {
 	}()
 	return out
 }
+
+// Map sends the result of f for the latest value of a, until a is closed.
+func Map[A, B any](a <-chan A, f func(A) B) <-chan B {
+	out := make(chan B, 1)
+	go func() {
+		defer close(out)
+		for v := range a {
+			Send(out, f(v))
+		}
+	}()
+	return out
+}

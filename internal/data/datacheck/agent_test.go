@@ -189,7 +189,7 @@ func TestNewVersionIsChecked(t *testing.T) {
 func TestASampleDoesNotClearDamage(t *testing.T) {
 	run(t, func(c *cluster) {
 		c.m2.after(datacheck.Copy, "t")
-		c.m2.want("failed unfit nosync", "gausskit reinit m2")
+		c.m2.want("failed unfit nosync", "confirms no commits")
 		c.m2.after(datacheck.Rewind) // the next sample misses the damage
 		c.m2.restart()
 		c.m2.submit(datacheck.Verdict{})
@@ -222,7 +222,7 @@ func TestDamageIsClearedOnlyByMethodsThatFindIt(t *testing.T) {
 		}
 		for _, with := range []datacheck.Methods{{}, {Comparison: true}, {AllIndexed: true, Checker: true}} {
 			passes(with)
-			c.m1.want("failed", "gausskit verify --heapallindexed")
+			c.m1.want("failed", "--heapallindexed")
 		}
 		passes(datacheck.Methods{Comparison: true, AllIndexed: true})
 		c.m1.want("passed", "")
@@ -236,7 +236,7 @@ func TestOutvotedMemberIsNotToldToDiscardItsRows(t *testing.T) {
 		c.m1.submit(datacheck.Verdict{Findings: []datacheck.Finding{f}})
 		c.m1.want("failed", "m1 may have the only right rows")
 		c.m1.submit(datacheck.Verdict{Findings: []datacheck.Finding{finding("t")}}) // its own pages are damaged
-		c.m1.want("failed", "switch over to an intact member")
+		c.m1.want("failed", "it is the primary")
 	})
 }
 
@@ -264,7 +264,7 @@ func TestDamageOfThePrimaryDoesNotBlockCommits(t *testing.T) {
 		c.with(func() { c.m1.damaged = []string{"t"} })
 		c.m2.after(datacheck.Copy, "t")
 		c.m2.want("failed", "the primary has the same damage")
-		c.m1.want("failed", "switch over")
+		c.m1.want("failed", "it is the primary")
 
 		c.with(func() { c.primary = "m3" })
 		c.m2.want("failed unfit", "")

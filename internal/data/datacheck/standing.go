@@ -82,49 +82,47 @@ func (v *vacancy) observe(now time.Time, primary ha.MemberID, leaderless bool) t
 // failed returns the state of a member with the given findings. needed is true if the cluster has found no other primary.
 func (s standing) failed(me ha.MemberID, findings []Finding, needed bool) ha.DataCheck {
 	const unfit = "its data is damaged"
-	command := "gausskit verify"
-	if slices.ContainsFunc(findings, func(f Finding) bool { return f.Needs.AllIndexed }) {
-		command += " --heapallindexed"
-	}
-	repair := "rebuild the index or restore the table on the primary, then run " + command
-	check, advice := ha.DataCheck{State: ha.DataCheckFailed}, ""
+	check, effect := ha.DataCheck{State: ha.DataCheckFailed}, ""
 	switch s {
 	case alone:
 		check.Unfit, check.NoSync = unfit, true
-		advice = fmt.Sprintf("it is not promoted and confirms no commits; run gausskit reinit %s", me)
+		effect = "it is not promoted and confirms no commits"
 	case doubtful:
 		check.Unfit = unfit
-		advice = fmt.Sprintf("it is not promoted, and the primary is not known to be intact; run %s, and reinit %s if the primary passes", command, me)
+		effect = "it is not promoted, and the primary is not known to be intact"
 	case shared:
-		advice = "the primary has the same damage, so a new copy would not help; switch over to an intact member if there is one, or " + repair
+		effect = "the primary has the same damage, so a new copy would not help"
 	case leading:
-		advice = fmt.Sprintf("switch over to an intact member and run gausskit reinit %s; if there is none, %s", me, repair)
+		effect = "it is the primary, so copies would repeat the damage"
+	}
+	if slices.ContainsFunc(findings, func(f Finding) bool { return f.Needs.AllIndexed }) {
+		effect += "; only a check with --heapallindexed finds this damage"
 	}
 	// Damaged indexes lose no rows, and cannot spread to the tables of other members.
 	check.IndexesOnly = !slices.ContainsFunc(findings, func(f Finding) bool { return !f.Rebuildable })
 	if check.IndexesOnly {
 		index, _, _ := strings.Cut(findings[0].Cause, ": ")
-		check.NoSync, advice = false, fmt.Sprintf("run REINDEX INDEX %s on the primary; the alarm then ends by itself", index)
+		check.NoSync, effect = false, fmt.Sprintf("run REINDEX INDEX %s on the primary; the alarm then ends by itself", index)
 		if needed {
 			check.Unfit = ""
 		} else if check.Unfit != "" {
-			advice += "; until then, it is promoted only if no other member is"
+			effect += "; until then, it is promoted only if no other member is"
 		}
 	}
 	check.Outvoted = slices.ContainsFunc(findings, func(f Finding) bool { return f.Outvoted })
 	if check.Outvoted {
-		advice = fmt.Sprintf("%s may have the only right rows, because copies repeat the damage of their source; compare the rows before you run gausskit reinit on any member", me)
+		effect = fmt.Sprintf("%s may have the only right rows, because copies repeat the damage of their source", me)
 		switch {
 		case check.NoSync:
-			advice = "it is not promoted and confirms no commits; " + advice
+			effect = "it is not promoted and confirms no commits; " + effect
 		case check.Unfit != "":
-			advice = "it is not promoted; " + advice
+			effect = "it is not promoted; " + effect
 		}
 	}
 	what := excerpt.Shorten(findings[0].String(), 330)
 	if len(findings) > 1 {
 		what += fmt.Sprintf(" (and %d more in the manager's log)", len(findings)-1)
 	}
-	check.Detail = fmt.Sprintf("its data is damaged: %s; %s", what, advice)
+	check.Detail = fmt.Sprintf("its data is damaged: %s; %s", what, effect)
 	return check
 }

@@ -114,8 +114,7 @@ func (g *Gate) Report(m custody.Marks, o *ha.Observation) {
 		o.LSN = min(o.LSN, at)
 		o.Applied = min(o.Applied, at)
 		o.Unfit, o.ProblemCode = v.Cause.String(), cause.ServerUnfit
-		o.Problem = fmt.Sprintf("%s, so its WAL after %v may not be the cluster's, and it does not vote; "+
-			`start the other members, and run "gausskit reinit %s" when one of them is the primary`, o.Unfit, at, g.Member)
+		o.Problem = fmt.Sprintf("%s, so its WAL after %v may not be the cluster's, and it does not vote", o.Unfit, at)
 	}
 }
 

@@ -48,24 +48,23 @@ func (d details) refusal(v custody.Verdict) error {
 		return d.source
 	case custody.Overwritten:
 		return &hold{cause.HeldOverwritten, fmt.Sprintf("%[1]s keeps its data, because its WAL at %[2]v was overwritten with different WAL of the same timeline, as when restored data is started by hand. "+
-			`Its tables may have rows that the primary lacks. Export them without restarting its server, and then run "gausskit reinit %[1]s"`,
+			"Its tables may have rows that the primary lacks, and its server cannot be started again",
 			d.member, d.marks.Overwritten)}
 	case custody.UnreadableMarker, custody.UnreadableNote:
-		return &hold{cause.HeldUnreadable, fmt.Sprintf("%[1]s keeps its data, because a file that describes its WAL cannot be read: %[2]v. "+
-			`Repair the file, or export any rows that the primary lacks and run "gausskit reinit %[1]s"`, d.member, cmp.Or(d.marks.Unreadable, d.unreadableNote))}
+		return &hold{cause.HeldUnreadable, fmt.Sprintf("%[1]s keeps its data, because a file that describes its WAL cannot be read: %[2]v",
+			d.member, cmp.Or(d.marks.Unreadable, d.unreadableNote))}
 	case custody.Forked:
 		return &hold{cause.HeldFork,
-			fmt.Sprintf("%[1]s keeps its data, because %[2]s has different WAL on the same timeline after %[3]v, as when restored data is started by hand. "+
-				`To discard this member's side, run "gausskit reinit %[1]s". To keep it, stop the manager of %[2]s, and run "gausskit failover --force %[1]s"`, d.member, d.upstream, d.fork)}
+			fmt.Sprintf("%[1]s keeps its data, because %[2]s has different WAL on the same timeline after %[3]v, as when restored data is started by hand",
+				d.member, d.upstream, d.fork)}
 	case custody.SourceReset:
-		return &hold{cause.HeldSourceReset, fmt.Sprintf("%[1]s keeps its data, because pg_resetwal was run on %[2]s, which can lose and corrupt data. "+
-			`To continue with the standbys' data, stop the manager of %[2]s, and force a failover if none follows. To accept the loss, run "gausskit reinit --force %[1]s"`, d.member, d.upstream)}
+		return &hold{cause.HeldSourceReset, fmt.Sprintf("%[1]s keeps its data, because pg_resetwal was run on %[2]s, which can lose and corrupt data",
+			d.member, d.upstream)}
 	case custody.EarlierCluster:
-		return &hold{cause.HeldEarlierCluster, fmt.Sprintf("%[1]s keeps its data, because it has commits from before %[2]s became the first primary, on a timeline whose number %[2]s has used again. "+
-			`Export the missing rows from %[1]s. To continue, run "gausskit reinit %[1]s"`, d.member, d.firstPrimary)}
+		return &hold{cause.HeldEarlierCluster, fmt.Sprintf("%[1]s keeps its data, because it has commits from before %[2]s became the first primary, on a timeline whose number %[2]s has used again",
+			d.member, d.firstPrimary)}
 	case custody.OutsideStart:
-		return &hold{cause.HeldOutsideStart, fmt.Sprintf("%[1]s keeps its data, because %[2]s was started outside gausskit at %[3]s, and has removed the WAL that would show whether it has all commits of %[1]s. "+
-			`If the data of %[2]s was restored before that start, export the missing rows from %[1]s first. To continue, run "gausskit reinit %[1]s"`,
+		return &hold{cause.HeldOutsideStart, fmt.Sprintf("%[1]s keeps its data, because %[2]s was started outside gausskit at %[3]s, and has removed the WAL that would show whether it has all commits of %[1]s",
 			d.member, d.upstream, d.outsideStart.UTC().Format(time.RFC3339))}
 	}
 	return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, v.Err()) // another act can still succeed

@@ -28,7 +28,7 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "cluster-stopped",
-		messages: []string{"writes are blocked: the cluster is stopped (by …); run gausskit start"},
+		messages: []string{"writes are blocked: the cluster is stopped (by …)"},
 		do:       "Run `gausskit start` when the maintenance is over. If `gausskit restore` has stopped the cluster, wait: that command also starts it.",
 	},
 	{
@@ -39,8 +39,8 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code: "data-missing",
 		messages: []string{
-			"there is no primary: no member has the cluster's database 7312…: check that the data volumes are mounted; to restore a backup or start over, stop the managers and run …",
-			"there is no primary: no running member has the cluster's database 7312…: start the managers of m3, which may have it",
+			"there is no primary: no member has the cluster's database 7312…",
+			"there is no primary: no running member has the cluster's database 7312…; the managers of m3 are not running, and they may have it",
 		},
 		do: "Start the members that the alarm names, and check that the data volumes are mounted. If the primary was lost during a major " +
 			"upgrade, see [failed upgrades](upgrade-failures.md#failures). If no member has the data, or you are [restoring a backup in " +
@@ -51,6 +51,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "starting",
 		messages: []string{"the cluster is starting for the first time and does not accept writes yet", "the cluster is being restored and does not accept writes yet"},
+		waits:    true,
 		do:       "Wait. If it takes more than a few minutes, read the managers' logs, and check that at least one member may be promoted.",
 	},
 	{
@@ -111,7 +112,7 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "long-pause",
-		messages: []string{"automatic failover has been paused for more than an hour (by anna: …); run gausskit resume"},
+		messages: []string{"automatic failover has been paused for more than an hour (by anna: …)"},
 		do:       "Run `gausskit resume`. For longer maintenance, give the pause an end time with `gausskit pause --until`.",
 	},
 	{
@@ -164,7 +165,7 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "server-down",
-		messages: []string{"m2: its server is not running", "m2: its server is not running, because its data is not the cluster's; …"},
+		messages: []string{"m2: its server is not running", "m2: its server is not running, because its data is not the cluster's"},
 		do:       "Read the server's log and the manager's log on MEMBER. During a pause the manager does not start the server. To replace data that is not the cluster's, run `gausskit reinit --force MEMBER`, which keeps the old files.",
 	},
 	{
@@ -180,6 +181,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "rejoining",
 		messages: []string{"m2: its data is being copied or rewound from m1"},
+		waits:    true,
 		do:       "Wait. A copy takes about as long as a base backup.",
 	},
 	{
@@ -296,7 +298,7 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "backup-unusable",
-		messages: []string{"the last verification of a backup failed: …; correct this, and run gausskit backup verify again"},
+		messages: []string{"the last verification of a backup failed: …"},
 		do: "Read `backup-verify.log` in the run directory of the host that ran the command. Correct the command or the archive, or take a new " +
 			"backup. After a wrong page checksum, repair the primary's data first. The alarm ends when `gausskit backup verify` succeeds on any host.",
 	},
@@ -349,6 +351,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "restoring",
 		messages: []string{},
+		waits:    true,
 		do:       "Wait. `restore.log` in the member's run directory has the output of the backup tool and the server.",
 	},
 	{
@@ -400,6 +403,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "data-checking",
 		messages: []string{"its data is being checked after the …"},
+		waits:    true,
 		do:       "Wait. The check normally takes a few seconds.",
 	},
 	{
@@ -545,7 +549,8 @@ var alarmAdvice = append([]advice{ // read-only
 			"the group is being set up: only m1 has the data until it has been copied to a majority",
 			"some members are kept stopped until their data has been copied from the leader",
 		},
-		do: "Wait. The data is copied to one member at a time.",
+		waits: true,
+		do:    "Wait. The data is copied to one member at a time.",
 	},
 	{
 		code:     "no-main-standby",

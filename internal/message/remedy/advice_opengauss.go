@@ -16,7 +16,8 @@ var dcfProblems = []advice{ // read-only
 			"its server is kept stopped until its data has been copied from the leader",
 			"its data must be copied again; waiting until a majority without it follows the leader",
 		},
-		do: "Wait. The leader's data is copied to one member at a time",
+		waits: true,
+		do:    "Wait. The leader's data is copied to one member at a time",
 	},
 	{
 		causes:   []string{cause.NoLeader},
@@ -25,7 +26,7 @@ var dcfProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.NotInGroup},
-		messages: []string{"its server is kept stopped because its node is not in the group: add it with gausskit group"},
+		messages: []string{"its server is kept stopped because its node is not in the group"},
 		do:       "Add the node with `gausskit group`",
 	},
 	{
@@ -46,6 +47,7 @@ var dcfProblems = []advice{ // read-only
 	{
 		causes:   []string{cause.DeposedLeader},
 		messages: []string{"leads the group in term 7, but m2 was elected in term 8: its server is being restarted"},
+		waits:    true,
 		do:       "Wait for the restart",
 	},
 	{
@@ -97,7 +99,7 @@ var sharedStorageProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.EarlierRecords},
-		messages: []string{"the storage waits for a restore, but the store has the records of an earlier database; run gausskit forget"},
+		messages: []string{"the storage waits for a restore, but the store has the records of an earlier database"},
 		do:       "Stop the managers, run `gausskit forget`, and start them again; see [restores](../opengauss/shared-storage.md#back-up-and-restore)",
 	},
 	{

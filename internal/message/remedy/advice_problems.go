@@ -95,6 +95,7 @@ var memberProblems = []advice{ // read-only
 	{
 		causes:   []string{cause.Checkpointing},
 		messages: []string{"its server is writing a checkpoint before the restart that ann requested"},
+		waits:    true,
 		do:       "Wait. The checkpoint may take up to the request's timeout",
 	},
 	{

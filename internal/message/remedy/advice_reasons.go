@@ -3,14 +3,9 @@
 
 package remedy
 
-import (
-	"github.com/gausskit/gausskit/ha"
-)
-
-// reasons has the advice for the reasons why a member is not promoted.
+// reasons has the advice for the reasons why a member is not promoted. Only [Search] and the manual use it.
 var reasons = []advice{ // read-only
 	{
-		reasons: []ha.Reason{ha.ReasonDead},
 		messages: []string{
 			"no node lives under its name",
 			"its manager is not running",
@@ -19,7 +14,6 @@ var reasons = []advice{ // read-only
 		do: "Start its manager, or check its connection to the store",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonNotRunning},
 		messages: []string{
 			"its server does not run",
 			"its server is not running",
@@ -27,17 +21,14 @@ var reasons = []advice{ // read-only
 		do: "Read the server's log",
 	},
 	{
-		reasons:  []ha.Reason{ha.ReasonNotStreaming},
 		messages: []string{"does not stream from the primary"},
 		do:       "Check the network, the password and `pg_hba.conf`, or wait for its copy to finish",
 	},
 	{
-		reasons:  []ha.Reason{ha.ReasonLag},
 		messages: []string{"too far behind"},
 		do:       "Wait, or raise `maxLag` if `durability.k` is 0. After a planned stop of the primary, start it again instead, and end its downtime. `gausskit failover --force` loses the WAL that the member lacks",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonBehindSeen},
 		messages: []string{
 			"lacks log that another member has",
 			"it lacks WAL that another member has",
@@ -46,7 +37,6 @@ var reasons = []advice{ // read-only
 			"asynchronous. Start it, or run `gausskit failover --force`",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonNotFinal},
 		messages: []string{
 			"position not fixed yet",
 			"it has not reported its final WAL position yet",
@@ -54,7 +44,6 @@ var reasons = []advice{ // read-only
 		do: "Wait a moment",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonNoData},
 		messages: []string{
 			"no whole database",
 			"it has no complete database",
@@ -62,7 +51,6 @@ var reasons = []advice{ // read-only
 		do: "Its data is being copied, or a copy has failed",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonForeign},
 		messages: []string{
 			"data of another database",
 			"its data directory holds a different database",
@@ -71,7 +59,6 @@ var reasons = []advice{ // read-only
 			"primary's",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonServerUnfit, ha.ReasonUnfit, ha.ReasonObjected},
 		messages: []string{
 			"its server could not become primary now",
 			"one of its probes vetoes",
@@ -82,17 +69,14 @@ var reasons = []advice{ // read-only
 		do: "See that member's alarms for the cause",
 	},
 	{
-		reasons:  []ha.Reason{ha.ReasonChecking},
 		messages: []string{"its data is being checked"},
 		do:       "Wait for [the check](../operate/data-checks.md#the-check-after-an-operation), at most 30 seconds. A switchover waits by itself",
 	},
 	{
-		reasons:  []ha.Reason{ha.ReasonDowntime},
 		messages: []string{"in downtime"},
 		do:       "Run `gausskit downtime NAME --end`",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonLeaving},
 		messages: []string{
 			"its node is ending or rebuilding its data",
 			"it is shutting down or rebuilding its data",
@@ -100,7 +84,6 @@ var reasons = []advice{ // read-only
 		do: "Wait until it has finished",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonFailedBefore, ha.ReasonCoolDown},
 		messages: []string{
 			"its last promotion failed",
 			"cools down after failures as primary",
@@ -109,7 +92,6 @@ var reasons = []advice{ // read-only
 		do: "Other members have priority for some minutes. This member is still promoted if it is the only candidate",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonNeverPromote, ha.ReasonCascade},
 		messages: []string{
 			"tagged never to be promoted",
 			"cascade standby, not tagged promotable",
@@ -117,14 +99,12 @@ var reasons = []advice{ // read-only
 		do: "Change its `tags`, or use `--force`",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonCascadeLast},
 		messages: []string{
 			"cascade standby, the others come first",
 			"it is a cascade standby, and other members take precedence",
 		},
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonIsPrimary, ha.ReasonChosen, ha.ReasonEligible, ha.ReasonReserved, ha.ReasonNotThere},
 		messages: []string{
 			"is the primary",
 			"chosen",
@@ -136,7 +116,6 @@ var reasons = []advice{ // read-only
 		},
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonStrayed},
 		messages: []string{
 			"not known to have the log of the primary that was taken over",
 			"its timeline is not known to be the cluster's",
@@ -145,7 +124,6 @@ var reasons = []advice{ // read-only
 			"or if its server was promoted by hand. Wait until it streams from the primary",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonNoVote, ha.ReasonMinority},
 		messages: []string{
 			"its group cannot elect it",
 			"one member of its group decides alone",
@@ -154,7 +132,6 @@ var reasons = []advice{ // read-only
 		do: "See [DCF](../opengauss/dcf.md)",
 	},
 	{
-		reasons: []ha.Reason{ha.ReasonNotJoined},
 		messages: []string{
 			"its server has not come together with the others yet",
 			"its server has not joined the other members yet",
@@ -162,7 +139,6 @@ var reasons = []advice{ // read-only
 		do: "Wait for the reform (the cluster reconfiguration) to finish; see [shared storage](../opengauss/shared-storage.md)",
 	},
 	{
-		reasons:  []ha.Reason{ha.ReasonUnlisted},
 		messages: []string{"the last primary has not named it as a successor"},
 		do:       "In [fail-safe mode](../start/fail-safe.md) or after an interrupted take-over, start the primary's manager or a member that joined earlier. Or make sure that the last primary's server is stopped, and run `gausskit failover --force`",
 	},

@@ -102,7 +102,7 @@ var holdCauses = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.HeldForExport},
-		messages: []string{"saves the rows that are needed, and …"},
+		messages: []string{"may have commits that the primary lacks, and cannot be promoted: …"},
 		do:       "Export the rows that the primary lacks, from MEMBER or its [saved WAL](saved-wal.md#inspect-saved-wal). Then run `gausskit reinit MEMBER`",
 	},
 	{
@@ -137,7 +137,7 @@ var holdCauses = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.HeldSourceDamaged},
-		messages: []string{"may have the only intact copy; …"},
+		messages: []string{"may have the only intact copy: …"},
 		do:       "Repair the primary, or switch over to an intact member. `gausskit reinit --force MEMBER` copies the damage; see [the check before a copy](../operate/data-checks.md#the-check-before-a-copy)",
 	},
 	{

@@ -87,9 +87,9 @@ var secondSiteProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.SourceLacksWrites},
-		messages: []string{"cannot follow orders, which may lack writes that this cluster acknowledged; to discard them, run gausskit sdr start -m disaster_standby"},
-		do: "This site stopped for a switchover, and the other site was then promoted by a failover. Save any data that you need from this site " +
-			"before you run the command",
+		messages: []string{"cannot follow orders, which may lack writes that this cluster acknowledged"},
+		do: "This site stopped for a switchover, and the other site was then promoted by a failover. Save any data that you need from this site, " +
+			"and run `gausskit sdr start -m disaster_standby`, which discards it",
 	},
 	{
 		causes:   []string{cause.SourceDiffers},

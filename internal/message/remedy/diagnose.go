@@ -6,16 +6,18 @@ package remedy
 import (
 	"slices"
 
-	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
-// Finding is an alarm with its place among the other alarms of the cluster.
+// Symptom identifies an alarm.
+type Symptom struct{ Code, Member, ProblemCode string }
+
+// Finding is an alarm's place among the other alarms of the cluster. The numbers are positions in their list.
 type Finding struct {
-	ha.Alarm
+	Index int
 	// Roots lists the alarms that probably cause this one, and that have no known cause themselves.
-	Roots []ha.Alarm
+	Roots []int
 }
 
 // scope says which member a cause must be about.
@@ -33,9 +35,9 @@ type codes []string
 
 // has reports whether the set has the alarm's code, or its problem's. An alarm about blocked writes only
 // quotes a member's problem, so it does not stand for that problem.
-func (c codes) has(a ha.Alarm) bool {
-	ownProblem := a.Code == ha.AlarmMemberProblem || a.ProblemCode == cause.AwaitsStandbys
-	return slices.Contains(c, string(a.Code)) || (ownProblem && slices.Contains(c, a.ProblemCode))
+func (c codes) has(a Symptom) bool {
+	ownProblem := a.Code == "member-problem" || a.ProblemCode == cause.AwaitsStandbys
+	return slices.Contains(c, a.Code) || (ownProblem && slices.Contains(c, a.ProblemCode))
 }
 
 var (
@@ -81,34 +83,34 @@ var causation = []struct { // read-only
 
 // Diagnose orders the alarms, which are given worst first, so that each follows its root causes. The
 // first finding is thus the root cause of the worst alarm.
-func Diagnose(alarms []ha.Alarm, primary ha.MemberID) (findings []Finding) {
-	add := func(a ha.Alarm, roots []ha.Alarm) {
-		if !slices.ContainsFunc(findings, func(f Finding) bool { return f.Alarm == a }) {
-			findings = append(findings, Finding{a, roots})
+func Diagnose(alarms []Symptom, primary string) (findings []Finding) {
+	add := func(index int, roots []int) {
+		if !slices.ContainsFunc(findings, func(f Finding) bool { return f.Index == index }) {
+			findings = append(findings, Finding{index, roots})
 		}
 	}
-	for _, a := range alarms {
-		roots := rootsOf(a, alarms, primary)
+	for i := range alarms {
+		roots := rootsOf(i, alarms, primary)
 		for _, root := range roots {
 			add(root, nil)
 		}
-		add(a, roots)
+		add(i, roots)
 	}
 	return findings
 }
 
 // rootsOf searches the causes of an alarm breadth first, and returns those without a cause.
-func rootsOf(effect ha.Alarm, alarms []ha.Alarm, primary ha.MemberID) (roots []ha.Alarm) {
-	seen := []ha.Alarm{effect}
+func rootsOf(effect int, alarms []Symptom, primary string) (roots []int) {
+	seen := []int{effect}
 	for i := 0; i < len(seen); i++ {
 		explained := false
-		for _, a := range alarms {
-			if !leadsTo(a, seen[i], primary) {
+		for at, a := range alarms {
+			if !leadsTo(a, alarms[seen[i]], primary) {
 				continue
 			}
 			explained = true
-			if !slices.Contains(seen, a) {
-				seen = append(seen, a)
+			if !slices.Contains(seen, at) {
+				seen = append(seen, at)
 			}
 		}
 		if i > 0 && !explained {
@@ -118,7 +120,7 @@ func rootsOf(effect ha.Alarm, alarms []ha.Alarm, primary ha.MemberID) (roots []h
 	return roots
 }
 
-func leadsTo(a, effect ha.Alarm, primary ha.MemberID) bool {
+func leadsTo(a, effect Symptom, primary string) bool {
 	inScope := [...]bool{
 		anyMember: true, sameMember: a.Member == effect.Member, aStandby: a.Member != primary,
 		thePrimary: a.Member == primary && effect.ProblemCode != cause.AwaitsStandbys,

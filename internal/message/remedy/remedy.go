@@ -1,8 +1,11 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package remedy has the advice for alarms, for problems of members, and for the reasons why a
-// member is not promoted. The advice in docs/troubleshoot/alarms.md is generated from it.
+// Package remedy has the manual's general advice for alarms, for problems of members, and for the reasons why
+// a member is not promoted. The advice in docs/troubleshoot/alarms.md is generated from it.
+//
+// ha.Advise computes the remedies for an actual cluster. It uses an entry of this package only if that has no
+// command which changes the cluster, because such a command depends on the cluster's state.
 package remedy
 
 import (
@@ -11,9 +14,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Remedy is the advice for one kind of alarm, problem or reason.
@@ -21,17 +21,18 @@ type Remedy struct {
 	About string // the alarm code, or the example message that Search has matched
 	Do    string // the advice in Markdown, with the actual names filled in
 	Code  string // alarm code; empty if the advice comes from a table row
+	Waits bool   // the cluster heals without help
 }
 
 // advice is an entry of the tables.
 type advice struct {
-	// One of these three fields selects the entry.
-	code    string   // an alarm code
-	causes  []string // codes of package cause
-	reasons []ha.Reason
+	// One of these two fields selects the entry.
+	code   string   // an alarm code
+	causes []string // codes of package cause
 
 	messages []string // examples for [Search], and for the manual's tables
 	do       string   // Markdown, with links relative to alarmsPage; empty if nothing is wrong
+	waits    bool     // the advice is to wait
 }
 
 // alarmsPage is the path of the manual's page on alarms, below site.
@@ -62,27 +63,10 @@ var (
 	span = regexp.MustCompile("`([^`]+)`")              // read-only
 )
 
-// ForAlarm returns the advice for an alarm of a cluster, followed by the advice for the problem or
-// the reasons that the alarm quotes. It does not read the alarm's text.
-func ForAlarm(a ha.Alarm, s *ha.ClusterStatus) []Remedy {
-	found := slices.Concat(ForCode(string(a.Code)), ForCode(a.ProblemCode))
-	if a.Code == ha.AlarmDataDamaged && len(found) > 1 { // the general advice would discard intact tables
-		found[0].Do, found = found[1].Do, found[:1]
-	}
-	for i := range found {
-		// In the advice for an election, MEMBER is the operator's choice, not the member that reports it.
-		if found[i].Code != "" || cause.Kind(a.ProblemCode) != cause.Election {
-			found[i].Do = strings.ReplaceAll(found[i].Do, "MEMBER", cmp.Or(string(a.Member), "MEMBER"))
-		}
-	}
-	if a.Code != ha.AlarmNoCandidate {
-		return found
-	}
-	return append(found, remedies(reasons, func(entry advice) bool {
-		return slices.ContainsFunc(s.Members, func(m ha.MemberReport) bool {
-			return m.Name != s.Primary && !m.Stale && slices.Contains(entry.reasons, m.Against)
-		})
-	})...)
+// Sentences returns the advice as plain text about a member, which may be empty.
+func (r Remedy) Sentences(member string) string {
+	do, _ := r.Text()
+	return strings.TrimSuffix(strings.ReplaceAll(do, "MEMBER", cmp.Or(member, "the member")), ".") + "."
 }
 
 // ForCode returns the advice for an alarm code or a code of package cause, or nil if there is none.
@@ -101,7 +85,7 @@ func remedies(table []advice, selected func(advice) bool) []Remedy {
 	var found []Remedy
 	for _, a := range table {
 		if a.do != "" && selected(a) {
-			found = append(found, Remedy{About: a.code, Code: a.code, Do: a.do})
+			found = append(found, Remedy{About: a.code, Code: a.code, Do: a.do, Waits: a.waits})
 		}
 	}
 	return found

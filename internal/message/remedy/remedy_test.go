@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/message/frozen"
 )
 
@@ -27,79 +25,16 @@ func TestEachRowFindsItself(t *testing.T) {
 	}
 }
 
-// TestAlarmsHaveRemedies verifies that advice is found even when an alarm mentions different names
-// than the documented example.
-func TestAlarmsHaveRemedies(t *testing.T) {
-	member := func(name ha.MemberID, change func(*ha.MemberReport)) ha.MemberReport {
-		m := ha.MemberReport{Name: name, Alive: true, Status: ha.MemberStatus{Running: true, Streaming: true}}
-		change(&m)
-		return m
-	}
-	none := func(*ha.MemberReport) {}
-	status := func(change func(*ha.ClusterStatus)) ha.ClusterStatus {
-		s := ha.ClusterStatus{Cluster: "shop", Term: 3, Primary: "db-1", Writable: true}
-		change(&s)
-		return s
-	}
-	for _, test := range []struct {
-		name   string
-		status ha.ClusterStatus
-		want   []string // prefixes of the expected remedies
-	}{
-		{"gone", status(func(s *ha.ClusterStatus) { s.Cluster, s.Term = "shop", 0 }), []string{"Check the cluster name"}},
-		{"no manager", status(func(s *ha.ClusterStatus) {
-			s.Members = []ha.MemberReport{member("db-1", none), member("db-2", func(m *ha.MemberReport) { m.Alive = false })}
-		}), []string{"Start the manager of db-2"}},
-		{"no server", status(func(s *ha.ClusterStatus) {
-			s.Members = []ha.MemberReport{member("db-1", none), member("db-2", func(m *ha.MemberReport) { m.Status.Running = false })}
-		}), []string{"Read the server's log"}},
-		{"silent server", status(func(s *ha.ClusterStatus) {
-			s.Members = []ha.MemberReport{member("db-1", func(m *ha.MemberReport) { m.Status.Problem = "the server does not answer: context deadline exceeded" })}
-		}), []string{"The manager's log", "This is normal while the server starts"}},
-		{"failed action", status(func(s *ha.ClusterStatus) {
-			s.Members = []ha.MemberReport{member("db-1", func(m *ha.MemberReport) { m.Status.Problem = "set sync: postgres: timeout" })}
-		}), []string{"The manager's log", "The action has failed"}},
-		{"reworded problem", status(func(s *ha.ClusterStatus) {
-			s.Members = []ha.MemberReport{member("db-1", func(m *ha.MemberReport) { m.Status.Problem, m.Status.ProblemCode = "new words", cause.NotInGroup })}
-		}), []string{"The manager's log", "Add the node"}},
-		{"problem that quotes another message", status(func(s *ha.ClusterStatus) {
-			s.Members = []ha.MemberReport{member("db-1", func(m *ha.MemberReport) {
-				m.Status.Problem, m.Status.ProblemCode = "the group has no leader", cause.Other
-			})}
-		}), []string{"The manager's log"}},
-		{"election on hold", status(func(s *ha.ClusterStatus) {
-			s.Primary, s.Writable = "", false
-			s.Members = []ha.MemberReport{member("db-2", func(m *ha.MemberReport) {
-				m.Status.State, m.Status.Problem, m.Status.ProblemCode = ha.StateElecting, "new words", cause.TooFewPositions
-			})}
-		}), []string{"The rest of this alarm's text", "Start the missing members"}},
-		{"no heir", status(func(s *ha.ClusterStatus) {
-			s.Members = []ha.MemberReport{member("db-1", none), member("db-2", func(m *ha.MemberReport) { m.Against = ha.ReasonLag })}
-		}), []string{"For at least one member, fix the reason", "Wait, or raise"}},
-		{"paused itself", status(func(s *ha.ClusterStatus) {
-			s.Pause = &ha.Pause{Automatic: true, Reason: "3 automatic failovers within 1h0m0s"}
-		}), []string{"Find the cause of the failovers"}},
-		{"lost data", status(func(s *ha.ClusterStatus) {
-			s.Primary, s.Missing = "", &ha.MissingData{SystemID: "99", Unseen: []ha.MemberID{"db-9", "db-8"}}
-		}), []string{"Start the members"}},
+// TestPastedAlarmsFindAdvice uses other names than the documented examples.
+func TestPastedAlarmsFindAdvice(t *testing.T) {
+	for pasted, want := range map[string]string{
+		"manager-down":                         "Start the manager",
+		"db-2: its manager is not running":     "Start the manager",
+		"! text [server-down, since 03:12:05]": "Read the server's log",
 	} {
-		t.Run(test.name, func(t *testing.T) {
-			alarm := test.status.ActiveAlarms()[0]
-			alarms, found := alarm.Text, ForAlarm(alarm, &test.status)
-			for _, copied := range []string{alarm.Text, string(alarm.Code), "! text [" + string(alarm.Code) + ", since 03:12:05]"} {
-				if len(Search(copied)) == 0 && !strings.Contains(copied, "new words") {
-					t.Errorf("no advice for %q", copied)
-				}
-			}
-			if len(found) != len(test.want) {
-				t.Fatalf("%s: want %q, found %v", alarms, test.want, found)
-			}
-			for i, want := range test.want {
-				if !strings.HasPrefix(found[i].Do, want) {
-					t.Errorf("%s: want %q, found %v", alarms, want, found[i])
-				}
-			}
-		})
+		if found := Search(pasted); len(found) == 0 || !strings.HasPrefix(found[0].Do, want) {
+			t.Errorf("Search(%q) = %v, want advice that starts with %q", pasted, found, want)
+		}
 	}
 	if found := Search("the coffee is cold"); found != nil {
 		t.Errorf("Search of an unknown text = %v, want nil", found)
@@ -123,24 +58,6 @@ func TestReleasedProblemsGetTheirAdvice(t *testing.T) {
 	}
 }
 
-// TestEachReasonHasOneEntry guards against a new reason that gets no advice.
-func TestEachReasonHasOneEntry(t *testing.T) {
-	for r := ha.ReasonChosen; ; r++ {
-		if _, err := r.MarshalText(); err != nil {
-			return
-		}
-		var messages [][]string
-		for _, a := range reasons {
-			if slices.Contains(a.reasons, r) {
-				messages = append(messages, a.messages)
-			}
-		}
-		if len(messages) != 1 || !slices.Contains(messages[0], r.Description()) {
-			t.Fatalf("entries for the reason %q have the messages %q, want one entry with that text", r.Description(), messages)
-		}
-	}
-}
-
 func TestTextHasNoMarkup(t *testing.T) {
 	do, pages := Remedy{Do: "see [Reasons](#reasons), and [that](../opengauss/dcf.md#x)"}.Text()
 	want := []string{site + "troubleshoot/alarms.md#reasons", site + "opengauss/dcf.md#x"}
@@ -157,7 +74,7 @@ func TestOnlySiteAlarmsGetTheAdviceForSites(t *testing.T) {
 		found []Remedy
 		want  bool
 	}{
-		"alarm with a code":  {ForAlarm(ha.Alarm{Code: ha.AlarmStoreDegraded, Text: "db-2 is unreachable: timeout"}, nil), false},
+		"alarm with a code":  {ForCode("store-degraded"), false},
 		"pasted store alarm": {Search(storeNode), false},
 		"site alarm":         {Search("site-1 is unreachable: timeout"), true},
 		"pasted site alarm":  {Search("  ! site-1 is unreachable: timeout"), true},

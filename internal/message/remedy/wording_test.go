@@ -21,7 +21,7 @@ import (
 func TestExamplesHaveTheCurrentWording(t *testing.T) {
 	// These phrases are not one string in the source code: they are assembled, or come from the server.
 	assembled := []string{
-		"writes are blocked on", "stop the managers and run", "maximum number of prepared transactions reached",
+		"writes are blocked on", "maximum number of prepared transactions reached",
 		"WAL archiving fails at", "WAL archiving makes no progress at", "RPO is unknown", "RTO is unknown", "the data is of release",
 	}
 	source := shippedStrings(t)

@@ -171,6 +171,7 @@ func asked() []string {
 	return []string{
 		"round.reached",               // checking a deadline schedules a wake-up for it
 		"ClusterStatus.WritesBlocked", // its helpers modify only a local list
+		"ClusterStatus.advised",       // likewise
 		"Cluster.forecast",            // its election modifies only a copy of the records, as TestForecast checks
 		// These are actions, as their names show, and are part of the API.
 		"Resource.Free", "Resource.Give", "Resource.Seal", "Resource.Transfer",

@@ -10,34 +10,33 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 )
 
-func TestAdviceWithoutALeader(t *testing.T) {
-	const recoverStore = "gausskit store recover"
+func TestCauseOfAMissingLeader(t *testing.T) {
 	for name, c := range map[string]struct {
 		change     func(nodes []control.Node)
 		want, omit string
 	}{
-		"two restored hosts": {func(n []control.Node) { n[1].Obsolete, n[2].Obsolete = true, true }, "m2, m3 were restored", "missing members"},
-		"two full disks":     {func(n []control.Node) { n[1].DiskFull, n[2].DiskFull = true, true }, "free disk space on m2, m3", recoverStore},
+		"two restored hosts": {func(n []control.Node) { n[1].Obsolete, n[2].Obsolete = true, true }, "m2, m3 were restored", "others are unreachable"},
+		"two full disks":     {func(n []control.Node) { n[1].DiskFull, n[2].DiskFull = true, true }, "free disk space on m2, m3", "no leader can be elected"},
 		"a full disk and a restored host": {
-			func(n []control.Node) { n[1].DiskFull, n[2].Obsolete = true, true }, "free disk space on m2", recoverStore,
+			func(n []control.Node) { n[1].DiskFull, n[2].Obsolete = true, true }, "free disk space on m2", "no leader can be elected",
 		},
 		"a restore in place that skipped a host": {
-			func(n []control.Node) { n[1].HasData, n[2].HasData = false, false }, "run gausskit set-aside on m1 too", "missing members",
+			func(n []control.Node) { n[1].HasData, n[2].HasData = false, false }, "m2, m3 are empty", "others are unreachable",
 		},
 		"a recovered node that is starting": {
-			func(n []control.Node) { n[0].Epoch, n[0].Role, n[0].Members = 1, control.RoleWaiting, nil }, "m1 has not read the membership", recoverStore,
+			func(n []control.Node) { n[0].Epoch, n[0].Role, n[0].Members = 1, control.RoleWaiting, nil }, "m1 has not read the membership", "no leader can be elected",
 		},
 		"a recovered node that cannot start": {
 			func(n []control.Node) { n[0].Epoch, n[0].Obsolete, n[0].Members = 1, true, nil }, "m1 is damaged", "0 voters",
 		},
 		"all addresses have changed": {
-			func(n []control.Node) { n[0].Host, n[1].Host, n[2].Host = "a", "b", "c" }, "m2 from m2:0 to b:0, m3 from m3:0 to c:0", "missing members",
+			func(n []control.Node) { n[0].Host, n[1].Host, n[2].Host = "a", "b", "c" }, "m2 from m2:0 to b:0, m3 from m3:0 to c:0", "others are unreachable",
 		},
 		"one host has moved, and two are down": {
 			func(n []control.Node) {
 				n[0].Host = "a"
 				n[1].Role, n[2].Role = control.RoleUnreachable, control.RoleUnreachable
-			}, "missing members", "have moved",
+			}, "others are unreachable", "have moved",
 		},
 		"an undo that skipped a host": {func(n []control.Node) { n[1].StoreID = "restored" }, "set-aside --undo", "delete"},
 		"a second host with the leader's name": {

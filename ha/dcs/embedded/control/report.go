@@ -189,8 +189,7 @@ func Assess(nodes []Node) Report {
 	return r
 }
 
-// leaderProblem explains why no leader was found. It suggests a recovery only if nothing shows that
-// the majority can return.
+// leaderProblem explains why no leader was found.
 func (r *Report) leaderProblem() string {
 	var full, obsolete, empty, kept, moved []string
 	majority := r.Voters/2 + 1
@@ -215,21 +214,19 @@ func (r *Report) leaderProblem() string {
 	case r.Voters == 0 && !r.Newest().Obsolete:
 		return fmt.Sprintf("the store has no leader, and its node %s has not read the membership yet: %s", r.Newest().Name, cmp.Or(r.Newest().Problem, "starting"))
 	case r.Voters == 0:
-		return fmt.Sprintf("the store directory of %s is damaged, so no leader can be elected; run gausskit store recover", r.Newest().Name)
+		return fmt.Sprintf("the store directory of %s is damaged, so no leader can be elected", r.Newest().Name)
 	case r.Healthy >= majority:
 		return "the store has a majority, but this host cannot reach its leader: check the peers in the member file"
 	case len(full) > 0 && len(kept)+len(full) >= majority:
 		return lacks + "free disk space on " + strings.Join(full, ", ")
 	case r.Voters-len(obsolete) < majority:
 		return lacks + fmt.Sprintf("the store directories of %s were restored from older copies or are damaged, "+
-			"so no leader can be elected; run gausskit store recover", strings.Join(obsolete, ", "))
+			"so no leader can be elected", strings.Join(obsolete, ", "))
 	case r.Voters-len(obsolete)-len(empty) < majority:
-		return lacks + fmt.Sprintf("the store directories of %s are empty. If their volumes are not mounted, mount them. "+
-			"For a restore in place, stop the members and run gausskit set-aside on %s too. If the directories are lost, run gausskit store recover",
-			strings.Join(empty, ", "), cmp.Or(strings.Join(kept, ", "), "the other hosts"))
+		return lacks + fmt.Sprintf("the store directories of %s are empty, as with a volume that is not mounted, or during a restore in place",
+			strings.Join(empty, ", "))
 	case len(moved) > 1 && r.Voters-len(moved) < majority: // a node that has moved can still reach those that have not
-		return lacks + fmt.Sprintf("its nodes have moved (%s), and look for each other at the old addresses. "+
-			"If the move is intended, run gausskit store recover; otherwise correct store.embedded.peers", strings.Join(moved, ", "))
+		return lacks + fmt.Sprintf("its nodes have moved (%s), and look for each other at the old addresses", strings.Join(moved, ", "))
 	}
-	return lacks + "start the missing members, or run gausskit store recover if they are gone for good"
+	return lacks + "the others are unreachable"
 }

@@ -1,0 +1,111 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package remedy_test
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/message/cause"
+	"github.com/gausskit/gausskit/internal/message/remedy"
+)
+
+// healthy returns the records of a primary and two synchronous standbys.
+func healthy() *ha.Cluster {
+	c := &ha.Cluster{
+		Grant: ha.Grant{Holder: "db-1", Term: 3}, GrantRev: 1, Reign: ha.Reign{Holder: "db-1", Term: 3, Timeline: 1, Promoted: true}, ReignRev: 1,
+		Settings: ha.Settings{Durability: ha.Durability{K: 1}},
+		Rules:    []ha.SyncRule{{Primary: "db-1", K: 1, Members: []ha.MemberID{"db-2", "db-3"}}},
+	}
+	for _, name := range []ha.MemberID{"db-1", "db-2", "db-3"} {
+		status := ha.MemberStatus{State: ha.StateStandby, Role: ha.RoleStandby, Data: ha.DataPresent, Running: true, Streaming: true, Upstream: "db-1", Timeline: 1}
+		c.Members = append(c.Members, ha.Member{Name: name, Known: true, SessionRev: 1, Status: status})
+	}
+	c.Members[0].Status = ha.MemberStatus{State: ha.StatePrimary, Role: ha.RolePrimary, Data: ha.DataPresent, Running: true, Writable: true, Timeline: 1, SyncK: 1}
+	return c
+}
+
+// adviceOn returns the remedies for a warning of db-2.
+func adviceOn(code ha.AlarmCode, problem string) []ha.Remedy {
+	c := healthy()
+	status := &c.Members[1].Status
+	if code == ha.AlarmMemberProblem {
+		status.Problem, status.ProblemCode = "text", problem
+	} else {
+		status.Warnings = status.Warnings.Put(ha.Warning{Code: code, ProblemCode: problem, Text: "text"})
+	}
+	return ha.StatusOf("shop", c).Advice
+}
+
+// TestOnlyStepsHaveCommands checks that no text of the manual brings an unchecked command into a remedy.
+func TestOnlyStepsHaveCommands(t *testing.T) {
+	command := regexp.MustCompile(`gausskit (store status|upgrade --status|[a-z][a-z-]+)`)
+	harmless := []string{"store status", "upgrade --status", "status", "list", "history", "edit-config"} // edit-config only as durability-lowered shows it
+	check := func(code ha.AlarmCode, problem string) {
+		for _, r := range adviceOn(code, problem) {
+			for _, step := range r.Steps {
+				for _, m := range command.FindAllStringSubmatch(step.Text, -1) {
+					allowed := slices.Contains(harmless, m[1]) && (m[1] != "edit-config" || code == "durability-lowered")
+					if step.Action != ha.RemedyRun && !allowed {
+						t.Errorf("the advice for %s %s has %q in its text, want a rule in package ha that offers the command as a step", code, problem, m[0])
+					}
+				}
+			}
+		}
+	}
+	for _, code := range ha.AlarmCodes() {
+		check(code, "")
+	}
+	for _, problem := range remedy.Causes() {
+		if !slices.Contains([]string{"sites", "held"}, cause.Kind(problem)) { // no member reports these as its problem
+			check(ha.AlarmMemberProblem, problem)
+		}
+	}
+}
+
+func TestAdviceFitsTheCause(t *testing.T) {
+	for _, c := range []struct {
+		code                    ha.AlarmCode
+		problem, want, unwanted string
+	}{
+		{ha.AlarmRejoinHeld, cause.HeldOverwritten, "Do not restart its server", "failover --force"},
+		{ha.AlarmRejoinHeld, cause.HeldCommits, `"gausskit reinit db-2", which can lose the commits that only db-2 has`, "reinit --force"},
+		{ha.AlarmMemberProblem, cause.Collation, "REINDEX", "password"},
+		{ha.AlarmMemberProblem, cause.RestoreLacksCommits, "set-aside --undo", "DROP"},
+		{ha.AlarmMemberProblem, cause.RestoreUnsafeCopy, "Restore a backup", "DROP"},
+		{ha.AlarmMemberProblem, cause.UnfinishedDrop, "DROP DATABASE", "set-aside"},
+		{ha.AlarmMemberProblem, cause.ReplayPaused, "SELECT pg_wal_replay_resume() on db-2", "MEMBER"},
+		{ha.AlarmMemberProblem, cause.Other, "On db-2, fix the cause", "leader"},
+		{ha.AlarmDataDamaged, cause.DamagedIndex, "Run REINDEX INDEX", "reinit"},
+		{ha.AlarmStoreDegraded, "", "store status", "gausskit remove"},
+		{"archive-not-owned", "", `"gausskit backup --take-over" on db-1`, "primary's host"},
+	} {
+		var texts []string
+		for _, r := range adviceOn(c.code, c.problem) {
+			texts = append(texts, r.Text)
+		}
+		if got := strings.Join(texts, "\n"); !strings.Contains(got, c.want) || strings.Contains(got, c.unwanted) {
+			t.Errorf("advice for %s %s = %s, want %q and not %q", c.code, c.problem, got, c.want, c.unwanted)
+		}
+	}
+}
+
+func TestNoRequestIsOfferedWhileTheStoreIsUnreachable(t *testing.T) {
+	c := healthy()
+	c.Pause, c.PauseRev = ha.Pause{Automatic: true, Reason: "too many failovers"}, 1
+	s := ha.StatusOf("shop", c)
+	requests := func(advice []ha.Remedy) bool {
+		return slices.ContainsFunc(advice, func(r ha.Remedy) bool { return r.Steps[len(r.Steps)-1].Order != nil })
+	}
+	if !requests(s.Advice) {
+		t.Fatalf("advice for an automatic pause = %+v, want a request", s.Advice)
+	}
+	s.Warnings = s.Warnings.With(ha.AlarmStoreUnreachable, "timeout")
+	if got := ha.Advise(c, s); requests(got) {
+		t.Errorf("advice without the store = %+v, want no request", got)
+	}
+}
