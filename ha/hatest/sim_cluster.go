@@ -105,6 +105,7 @@ type Options struct {
 
 	estimates bool // the engines report Observation.RecoveryTime
 	clients   bool // clients take part in planned changes
+	monitors  bool // the managers raise the warnings about blocked writes, as a node does
 	twoHosts  bool // the store's voters run on the hosts of the two members
 }
 

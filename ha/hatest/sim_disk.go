@@ -41,7 +41,7 @@ func (c *Cluster) FillDisk(name ha.MemberID, full bool) {
 }
 
 // fullDisk is the result of a write probe on a full disk.
-var fullDisk = ha.Health{Lost: "probe write is dead: no space left", Unfit: "probe write is dead: no space left", Weak: true} // read-only
+var fullDisk = ha.Health{Lost: "probe write is dead: no space left", Unfit: "probe write is dead: no space left", Unwritable: "no space left", Weak: true} // read-only
 
 // Spoil writes settings that prevent a member's server from starting. A running server is
 // unaffected.

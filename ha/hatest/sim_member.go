@@ -190,6 +190,7 @@ func (m *member) boot() {
 		Instance:      string(m.name) + "#" + strconv.Itoa(m.run),
 		Tags:          m.c.opt.Tags[m.name],
 		CanInit:       true,
+		Monitors:      m.c.opt.monitors,
 		CanSetSync:    true,
 		CanCheckpoint: true,
 		CanAsk:        true,

@@ -190,23 +190,14 @@ func (c *Cluster) HealAll() {
 	c.cut = [maxMembers + 2][maxMembers + 2]bool{}
 	c.writer.big = false
 	for _, m := range c.members {
-		c.GiveBack(m.name) // do this first, because the restored server may have faults too
-		c.FillDisk(m.name, false)
-		c.Spoil(m.name, false)
-		c.corruptData(m.name, false)
-		c.setFsync(m.name, true)
-		m.hidden, m.crowded = false, nil
-		m.health = ha.Health{}
+		c.repairHost(m)
 		m.sight = SightTrue
 		m.quiet = false
-		m.refuses = false
-		m.db.unfit = ""
 		m.fates = nil
 		m.slowIO = 0
 		m.slowNet = 0
 		m.slowWatch = 0
 		m.slowStore = 0
-		m.skew = 0
 		c.Awake(m.name)
 		c.WakeServer(m.name)
 		c.Thaw(m.name)
@@ -215,6 +206,20 @@ func (c *Cluster) HealAll() {
 		m.resume()
 	}
 	c.rewatch()
+}
+
+// repairHost ends the faults of a member's disks, files and settings.
+func (c *Cluster) repairHost(m *member) {
+	c.GiveBack(m.name) // do this first, because the restored server may have faults too
+	c.FillDisk(m.name, false)
+	c.Spoil(m.name, false)
+	c.corruptData(m.name, false)
+	c.setFsync(m.name, true)
+	m.hidden, m.crowded = false, nil
+	m.health = ha.Health{}
+	m.refuses = false
+	m.db.unfit = ""
+	m.skew = 0
 }
 
 // resent returns the delay of a message that was lost and retransmitted (Options.Loss).

@@ -65,10 +65,18 @@ func doDevices(c *Cluster, args []string) error {
 // doContinueByHand follows the manual's steps for continuing without a confirmation. The operator first makes sure that
 // the other host is off.
 func doContinueByHand(p *twoHosts, m *member, _ string) error {
+	if p.recoverStore(m) {
+		p.forceFailover(m)
+	}
+	return nil
+}
+
+// recoverStore runs "gausskit store recover" on a host, and reports whether that was possible.
+func (p *twoHosts) recoverStore(m *member) bool {
 	c, h := p.c, &p.hosts[m.i]
 	hasNode := m.alive && !m.frozen && h.running && !h.joining
 	if !hasNode || h.other.m.up || !c.store.down || h.disconnected {
-		return nil
+		return false
 	}
 	m.tell("an operator recovers the store")
 	p.judge.faults++
@@ -77,8 +85,7 @@ func doContinueByHand(p *twoHosts, m *member, _ string) error {
 	h.knows, h.contested = 1, true
 	h.startNode(true)
 	p.electedAt = 0
-	p.forceFailover(m)
-	return nil
+	return true
 }
 
 // forceFailover runs the steps after "gausskit store recover", as soon as the store accepts them.
