@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/sdr"
 )
 
@@ -152,7 +153,7 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 	}
 	r, err := s.load(ctx)
 	if err != nil {
-		st.Open = append(st.Open, err.Error())
+		addOpen(&st, cause.SiteRecordUnread, "%v", err)
 	}
 	st.Partner = r.Partner
 	st.Refused = r.Refused
@@ -176,7 +177,7 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 		st.Members = append(st.Members, m)
 		st.Term = max(st.Term, v.term)
 		if v.err != nil || v.down || v.state != stateNormal {
-			st.Open = append(st.Open, v.String())
+			addOpen(&st, cause.SiteServerAbnormal, "%s", v)
 		}
 	}
 	deriveRole(&st, all, r)
@@ -184,6 +185,12 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 		noteCommits(&st, all)
 	}
 	return st, nil
+}
+
+// addOpen adds an inconsistency with its code.
+func addOpen(st *sdr.State, code, format string, args ...any) {
+	st.Open = append(st.Open, fmt.Sprintf(format, args...))
+	st.OpenCodes = append(st.OpenCodes, code)
 }
 
 // deriveRole derives a site's role from its servers' states and the saved relation record. A server
@@ -198,7 +205,6 @@ func deriveRole(st *sdr.State, all []server, r record) {
 	primary := has(server.isWritable)
 	main := has(func(v server) bool { return v.role == roleMain })
 	unseen := has(func(v server) bool { return v.err != nil })
-	contradicts := func(format string, args ...any) { st.Open = append(st.Open, fmt.Sprintf(format, args...)) }
 	switch {
 	case primary != nil:
 		st.Writable = true
@@ -209,7 +215,7 @@ func deriveRole(st *sdr.State, all []server, r record) {
 		}
 		if r.Role == sdr.RoleYielded || r.Role == sdr.RoleStandby || r.Role == sdr.RoleOld {
 			st.Role = r.Role
-			contradicts("%s accepts writes, but the recorded role of %s is %s", primary.node.Name, st.Cluster, r.Role)
+			addOpen(st, cause.OldSiteWrites, "%s accepts writes, but the recorded role of %s is %s", primary.node.Name, st.Cluster, r.Role)
 		}
 	case main != nil:
 		st.Lag = main.flush.Behind(main.upper)
@@ -217,10 +223,10 @@ func deriveRole(st *sdr.State, all []server, r record) {
 		st.End = main.flush
 		st.Applied = main.replay
 		if r.Partner == "" {
-			contradicts("%s is the standby of a cluster that is not recorded", st.Cluster)
+			addOpen(st, cause.SiteSourceUnrecorded, "%s is the standby of a cluster that is not recorded", st.Cluster)
 		}
 	case unseen != nil:
-		contradicts("cannot determine whether a server of %s accepts writes", st.Cluster)
+		addOpen(st, cause.SiteRoleUnknown, "cannot determine whether a server of %s accepts writes", st.Cluster)
 	case r.Role == sdr.RoleYielded || r.Role == sdr.RoleOld:
 		st.Role = r.Role
 		st.End = r.End
@@ -230,12 +236,12 @@ func deriveRole(st *sdr.State, all []server, r record) {
 		for _, v := range all {
 			st.End = max(st.End, v.flush)
 		}
-		contradicts("no server of %s is its %s", st.Cluster, map[bool]string{true: "main standby", false: "primary"}[r.Role == sdr.RoleStandby])
+		addOpen(st, cause.SiteWithoutLeader, "no server of %s is its %s", st.Cluster, map[bool]string{true: "main standby", false: "primary"}[r.Role == sdr.RoleStandby])
 	default:
 		st.Role = sdr.RoleAlone
 	}
 	if n := len(writable(all)); n > 1 {
-		contradicts("%d servers of %s accept writes: %s", n, st.Cluster, strings.Join(writable(all), ", "))
+		addOpen(st, cause.SiteWithTwoWriters, "%d servers of %s accept writes: %s", n, st.Cluster, strings.Join(writable(all), ", "))
 	}
 }
 

@@ -177,4 +177,12 @@ const (
 	NoSiteTookOver   = "sites/not-taken-over"
 	BothSitesStandby = "sites/both-standby"
 	WrongSource      = "sites/wrong-source"
+
+	// These describe a site that openGauss's own tools manage.
+	SiteRecordUnread     = "sites/record-unread"
+	SiteServerAbnormal   = "sites/server-not-normal"
+	SiteSourceUnrecorded = "sites/source-unrecorded"
+	SiteRoleUnknown      = "sites/role-unknown"
+	SiteWithoutLeader    = "sites/no-leader"
+	SiteWithTwoWriters   = "sites/several-writers"
 )

@@ -16,5 +16,6 @@
 // # Not promised
 //
 // The executor knows only the commands of package omsite, and returns an error for any other.
-// Replication is instantaneous. CM does not fail over within a site. No storage array is simulated.
+// Replication is instantaneous, unless [Pair.PauseReplication] stops it.
+// CM does not fail over within a site. No storage array is simulated.
 package omsitetest

@@ -112,6 +112,20 @@ func (p *Pair) Rows(site string) (rows []string) {
 	return rows
 }
 
+// PauseReplication keeps new rows from reaching the other site, as a slow link does. The sites stay connected, and
+// the primary site acknowledges writes. A failover then loses those rows, and a switchover waits for them.
+func (p *Pair) PauseReplication() { p.setLagging(true) }
+
+// ResumeReplication sends the standby site the rows that it lacks, if the primary site runs.
+func (p *Pair) ResumeReplication() { p.setLagging(false) }
+
+func (p *Pair) setLagging(lagging bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.world.Lagging = lagging
+	p.world.Replicate()
+}
+
 // PowerOff stops the servers of the named machines or whole sites, and makes them unreachable.
 func (p *Pair) PowerOff(names ...string) error {
 	return p.each("power off", names, func(h *sitesim.Host) {

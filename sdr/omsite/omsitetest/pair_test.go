@@ -62,6 +62,42 @@ func TestEveryTaskRunsOnEveryKind(t *testing.T) {
 	}
 }
 
+func TestFailoverLosesWhatHasNotArrived(t *testing.T) {
+	for _, o := range []omsitetest.Options{{}, {HasCM: true}, {SharedStorage: true}, {HasCM: true, SharedStorage: true}} {
+		synctest.Test(t, func(t *testing.T) {
+			pair := omsitetest.NewPair(o)
+			north, err := omsite.New(pair.Config(omsitetest.North))
+			testkit.Must(t, err)
+			south, err := omsite.New(pair.Config(omsitetest.South))
+			testkit.Must(t, err)
+			testkit.Must(t, run(sdr.Start(north, south)))
+			pair.PauseReplication()
+			testkit.Must(t, pair.Write(omsitetest.North, "late"))
+			pair.ResumeReplication()
+			pair.PauseReplication()
+			testkit.Must(t, pair.Write(omsitetest.North, "lost"))
+			if s := sdr.Query(t.Context(), north, south); s.RPO.Bytes == 0 {
+				t.Errorf("%+v: the RPO with paused replication is %+v, want some bytes", o, s.RPO)
+			}
+
+			testkit.Must(t, pair.PowerOff(omsitetest.North))
+			testkit.Must(t, run(sdr.Failover(south, sdr.Lost(omsitetest.North))))
+			if got := pair.Rows(omsitetest.South); !slices.Equal(got, []string{"late"}) {
+				t.Errorf("%+v: the rows after the failover are %q, want only the one that had arrived", o, got)
+			}
+			pair.ResumeReplication()
+			testkit.Must(t, pair.PowerOn(omsitetest.North))
+			if s := sdr.Query(t.Context(), north, south); len(s.Alarms) == 0 || slices.Contains(s.AlarmCodes, "") {
+				t.Errorf("%+v: the alarms %q have the codes %q, want one for each", o, s.Alarms, s.AlarmCodes)
+			}
+			testkit.Must(t, run(sdr.Return(south, north)))
+			if got := pair.Rows(omsitetest.North); !slices.Equal(got, []string{"late"}) {
+				t.Errorf("%+v: the rows of the returned site are %q, want those of the new primary site", o, got)
+			}
+		})
+	}
+}
+
 func runLifecycle(t *testing.T, pair *omsitetest.Pair) {
 	north, err := omsite.New(pair.Config(omsitetest.North))
 	testkit.Must(t, err)

@@ -109,7 +109,9 @@ func (h *Host) receive(w *World) {
 		return
 	}
 	h.Upstream = up
-	h.WAL, h.Term = slices.Clip(up.WAL), max(h.Term, up.Term)
+	if !w.Lagging || up.Site == h.Site {
+		h.WAL, h.Term = slices.Clip(up.WAL), max(h.Term, up.Term)
+	}
 	if slot := h.Name + "_hadr"; h.Role == roleMain && !slices.Contains(up.Slots, slot) {
 		up.Slots = append(up.Slots, slot)
 	}

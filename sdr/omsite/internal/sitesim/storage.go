@@ -101,7 +101,10 @@ func (w *World) stream(up, main *Host) {
 		main.Detail = why
 		return
 	}
-	main.Upstream, main.WAL = up, slices.Clip(up.WAL)
+	main.Upstream = up
+	if !w.Lagging {
+		main.WAL = slices.Clip(up.WAL)
+	}
 	w.share(main)
 	if name, _ := main.setting("application_name"); !slices.Contains(up.Slots, name) {
 		up.Slots = append(up.Slots, name)

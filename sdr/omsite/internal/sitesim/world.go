@@ -38,6 +38,8 @@ type World struct {
 	CM    map[string]*CM // by site; nil without CM
 	Array *Array         // nil unless the clusters use shared storage
 
+	Lagging bool // the sites stay connected, but no new WAL passes between them
+
 	Now      int           // in seconds, for the age of files
 	Waited   time.Duration // time that tools would have waited for unreachable machines
 	Password string        // of the replication user
