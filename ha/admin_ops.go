@@ -5,7 +5,9 @@ package ha
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -100,6 +102,9 @@ type RunModeSpec struct {
 // survivor to normal mode once a majority has all WAL. A pause suspends this process. Each step is
 // stored, so restarted managers resume it.
 //
+// A leader exits some seconds after it has lost its majority, and its manager starts it again. If the request
+// needs that server, SetRunMode waits for it, for at most [Settings].PromoteLimit.
+//
 // RunNormal cancels a RunMinority request if the survivor's server has not been reconfigured yet.
 // Otherwise it waits until the group is in normal mode again.
 //
@@ -107,7 +112,34 @@ type RunModeSpec struct {
 // loss. A rejection is a [*RefusedError] whose Obstacles list everything that blocks the request,
 // including a member that already runs alone (ObstacleHolder).
 func (a *Admin) SetRunMode(ctx context.Context, spec RunModeSpec) (Answer, error) {
+	answer, err := a.do(ctx, spec.Order())
+	if refused, ok := errors.AsType[*RefusedError](err); !ok || !awaitsServer(refused.Obstacles, refused.Verdicts) {
+		return answer, err
+	}
+	c, loadErr := a.load(ctx)
+	if loadErr != nil || c.Paused() { // no server is started during a pause
+		return answer, err
+	}
+	restart, cancel := context.WithTimeout(ctx, c.Settings.WithDefaults().PromoteLimit)
+	defer cancel()
+	c, _ = a.waitFor(restart, func(c *Cluster) bool { // without the server, the refusal is the result
+		p := MakePlan(a.cluster, c, spec.Order(), a.electionPolicy())
+		return !awaitsServer(p.Obstacles, p.Verdicts)
+	})
+	if c == nil {
+		return answer, err
+	}
 	return a.do(ctx, spec.Order())
+}
+
+// awaitsServer reports whether only the choice of the survivor blocks minority mode, while a member that could be
+// chosen has a manager but no running server.
+func awaitsServer(obstacles []Obstacle, verdicts []Verdict) bool {
+	isOther := func(o Obstacle) bool {
+		isStopped := func(v Verdict) bool { return v.Member == o.Member && v.Reason == ReasonNotRunning }
+		return (o.Kind != ObstacleRole && o.Kind != ObstacleBehind) || !slices.ContainsFunc(verdicts, isStopped)
+	}
+	return len(obstacles) > 0 && !slices.ContainsFunc(obstacles, isOther)
 }
 
 // Order returns the request that SetRunMode submits, for use with [Admin.Plan].

@@ -37,7 +37,7 @@ func ExampleAdmin_SetRunMode() {
 
 	fmt.Println(nodes[0].Close(ctx), nodes[1].Close(ctx))
 	for s := range admin.Watch(ctx) {
-		if !s.Group.Majority && s.Members[2].Status.Running {
+		if !s.Group.Majority {
 			break
 		}
 	}

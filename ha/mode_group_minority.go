@@ -87,9 +87,10 @@ func (d groupArbiter) cancelMinority(why string) {
 }
 
 // cancelMinorityForMajority cancels a request for minority mode because a majority has elected a
-// leader.
+// leader. A leader that has lost its majority stays in its role for some seconds before it exits, and cancels nothing.
 func (d groupArbiter) cancelMinorityForMajority() {
-	if d.c.MinorityRev != 0 && d.c.Minority.Step == MinorityHold && d.in.View.Obs.Group.Mode == RunNormal {
+	g := d.in.View.Obs.Group
+	if d.c.MinorityRev != 0 && d.c.Minority.Step == MinorityHold && g.Mode == RunNormal && g.Majority {
 		d.cancelMinority(fmt.Sprintf("a majority of the group has elected %s", d.in.Self.Name))
 	}
 }

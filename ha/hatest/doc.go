@@ -16,8 +16,7 @@
 // [Rules] lists the checked rules with the codes that identify them in errors, and [RuleOf] returns
 // the rule that an error refers to. In summary:
 //
-//   - Two servers never accept writes at once, and none does so without the leader lock
-//     (the leader lock).
+//   - Two servers never accept writes at once, and none does so without the leader lock.
 //   - Each term is assigned once.
 //   - Writes that standbys acknowledged are never lost. Any other loss is within the
 //     configured limit and is recorded. A switchover loses nothing.

@@ -37,8 +37,8 @@ type serverMode interface {
 	configure(*Server, *ha.Config)
 	// settleLocked lets the servers react to a change.
 	settleLocked()
-	// blockedLocked reports whether the primary's commits wait.
-	blockedLocked() bool
+	// commitsLocked reports whether a primary acknowledges commits, instead of waiting.
+	commitsLocked(primary *Server) bool
 }
 
 // NewServers returns an empty set with streaming replication. Clusters that follow each other can
@@ -239,7 +239,8 @@ var ErrServerGone = errors.New("hatest: server closed the connection unexpectedl
 
 // Write writes a row and returns once it is acknowledged: immediately with asynchronous
 // replication, and otherwise when enough synchronous standbys have it. In a pool, it waits for a
-// pending reform.
+// pending reform, and in a group for a majority. After [ErrServerGone] or the end of ctx, the write is in doubt:
+// the row may be committed later.
 func (v *Server) Write(ctx context.Context, row string) error {
 	s := v.set
 	s.mu.Lock()
@@ -275,7 +276,7 @@ func (v *Server) Write(ctx context.Context, row string) error {
 // ackedLocked reports whether enough standbys have received the first n WAL entries.
 func (v *Server) ackedLocked(n int) bool {
 	if mode := v.set.mode; mode != nil {
-		return !mode.blockedLocked()
+		return mode.commitsLocked(v)
 	}
 	have := 0
 	for _, m := range v.sync.Members {

@@ -6,6 +6,7 @@ package hatest
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 )
@@ -14,8 +15,11 @@ import (
 // their managers with [Server.Config], and they create the database.
 //
 // Whenever running servers have a majority, they at once elect the one with the most WAL, or the first
-// among equals. A leader that is replaced or loses its majority exits. Minority mode ends when
-// the server stops. The membership is fixed, so [ha.Admin.ChangeGroup] fails.
+// among equals. A leader that is replaced exits. A leader that loses its majority keeps its role for six
+// seconds, as with the default dcf_election_timeout, and then exits. A write in that time is in doubt: [Server.Write]
+// waits and fails, but the row is in the leader's WAL, and survives if that server becomes the leader again.
+//
+// Minority mode ends when the server stops. The membership is fixed, so [ha.Admin.ChangeGroup] fails.
 func NewGroup(names ...ha.MemberID) *Servers {
 	s, g := NewServers(), &serverGroup{}
 	for _, v := range s.distinct(names) {
@@ -24,6 +28,9 @@ func NewGroup(names ...ha.MemberID) *Servers {
 	s.mode = g
 	return s
 }
+
+// leaderGrace is how long a leader runs without a majority: twice the default dcf_election_timeout.
+const leaderGrace = 6 * time.Second
 
 // serverGroup is the mode of a DCF group. A follower streams from its leader like any standby.
 type serverGroup struct{ nodes []*serverNode }
@@ -35,6 +42,7 @@ type serverNode struct {
 	term   ha.Term
 	votes  int         // that it needs in minority mode; 0 in normal mode
 	leader *serverNode // nil if it knows none
+	exit   *time.Timer // ends a leader that has no majority; otherwise nil
 }
 
 func (n *serverNode) leads() bool { return n.leader == n }
@@ -56,7 +64,13 @@ func (g *serverGroup) configure(v *Server, cfg *ha.Config) {
 	}
 }
 
-func (g *serverGroup) blockedLocked() bool { return false }
+func (g *serverGroup) commitsLocked(primary *Server) bool {
+	return slices.ContainsFunc(g.nodes, func(n *serverNode) bool { return n.serverState == primary.serverState && g.hasMajority(n) })
+}
+
+func (g *serverGroup) hasMajority(leader *serverNode) bool {
+	return len(g.followers(leader)) >= g.needed(leader)
+}
 
 func (g *serverGroup) needed(n *serverNode) int {
 	if n.votes > 0 {
@@ -106,12 +120,36 @@ func (g *serverGroup) settleLocked() {
 		if n.responds() && !n.leads() {
 			g.follow(n)
 		}
+		g.scheduleExit(n)
 	}
 }
 
+// scheduleExit starts the grace period of a leader that has lost its majority, or cancels it.
+func (g *serverGroup) scheduleExit(n *serverNode) {
+	isDue := n.leads() && n.responds() && !g.hasMajority(n)
+	if isDue == (n.exit != nil) {
+		return
+	}
+	n.pokeLocked()
+	if !isDue {
+		n.exit.Stop()
+		n.exit = nil
+		return
+	}
+	var timer *time.Timer
+	timer = time.AfterFunc(leaderGrace, func() {
+		n.set.mu.Lock()
+		defer n.set.mu.Unlock()
+		if n.exit == timer { // Stop does not wait for a function that has begun
+			n.exitLocked()
+			n.set.changedLocked()
+		}
+	})
+	n.exit = timer
+}
+
 func (g *serverGroup) isDeposed(leader *serverNode) bool {
-	newer := g.peers(leader, func(o *serverNode) bool { return o.term > leader.term })
-	return len(newer) > 0 || len(g.followers(leader)) < g.needed(leader)
+	return len(g.peers(leader, func(o *serverNode) bool { return o.term > leader.term })) > 0
 }
 
 // isBest reports whether no responding node in the same run mode has more WAL.
@@ -193,7 +231,7 @@ func (e groupEngine) viewLocked() *ha.Group {
 		view.Role = ha.GroupLeader
 	}
 	if n.leader != nil {
-		view.Leader, view.Majority = n.leader.number, true
+		view.Leader, view.Majority = n.leader.number, n.leader.exit == nil
 	}
 	if n.votes > 0 {
 		view.Mode = ha.RunMinority

@@ -89,13 +89,14 @@ type serverCluster struct {
 	store   *memory.Store
 	admin   *ha.Admin
 	nodes   map[ha.MemberID]*ha.Node
+	edits   []func(*ha.Config)
 	acked   []string
 }
 
 func threeNames() []ha.MemberID { return []ha.MemberID{"m1", "m2", "m3"} }
 
-func startServers(t *testing.T, servers *hatest.Servers) *serverCluster {
-	c := &serverCluster{t: t, servers: servers, store: memory.New(), nodes: map[ha.MemberID]*ha.Node{}}
+func startServers(t *testing.T, servers *hatest.Servers, edits ...func(*ha.Config)) *serverCluster {
+	c := &serverCluster{t: t, edits: edits, servers: servers, store: memory.New(), nodes: map[ha.MemberID]*ha.Node{}}
 	c.admin = ha.NewAdmin(c.store, "orders", "test")
 	t.Cleanup(func() {
 		for _, node := range c.nodes {
@@ -116,6 +117,9 @@ func (c *serverCluster) startNode(name ha.MemberID) {
 		cfg.Settings.Durability.K = 1
 	}
 	cfg.Settings.FailoverLimit = -1
+	for _, edit := range c.edits {
+		edit(&cfg)
+	}
 	node, err := ha.Start(c.t.Context(), cfg)
 	testkit.Must(c.t, err)
 	c.nodes[name] = node
@@ -275,6 +279,42 @@ func TestMinorityModeLosesWhatTheSurvivorLacks(t *testing.T) {
 			t.Errorf("the rebuilt %s still has the row that the survivor lacked", leader)
 		}
 	})
+}
+
+// TestSetRunModeSucceedsAtTheFirstCall calls it before, during and after the exit and the restart of the old leader.
+func TestSetRunModeSucceedsAtTheFirstCall(t *testing.T) {
+	for delay := time.Duration(0); delay < 3*time.Second; delay += 250 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			servers := hatest.NewGroup(threeNames()...)
+			c := startServers(t, servers, func(cfg *ha.Config) { cfg.Engine = slowGroupEngine{cfg.Engine.(groupEngine)} })
+			leader := c.healthy("the start")
+			lost := slices.DeleteFunc(threeNames(), func(m ha.MemberID) bool { return m == leader })
+			for _, name := range lost {
+				servers.Server(name).PowerOff()
+			}
+			awaitStatus(c.admin, func(s ha.ClusterStatus) bool { return !s.Group.Majority })
+			wait.For(t.Context(), delay)
+			answer, err := c.admin.SetRunMode(t.Context(), ha.RunModeSpec{Mode: ha.RunMinority, Stopped: lost})
+			if err != nil || answer.Primary != leader {
+				t.Errorf("SetRunMode %v after the alarm = %s, %v; want %s", delay, answer.Primary, err, leader)
+			}
+		})
+	}
+}
+
+// slowGroupEngine takes a second to start its server.
+type slowGroupEngine struct{ groupEngine }
+
+type groupEngine interface {
+	ha.Engine
+	ha.GroupMember
+	ha.Initialiser
+	ha.Notifier
+}
+
+func (e slowGroupEngine) Start(ctx context.Context, spec ha.StartSpec) error {
+	wait.For(ctx, time.Second)
+	return e.groupEngine.Start(ctx, spec)
 }
 
 func TestPoolCommitsWaitForAReform(t *testing.T) {

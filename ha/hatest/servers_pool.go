@@ -70,6 +70,8 @@ func (p *serverPool) configure(v *Server, cfg *ha.Config) {
 	}
 }
 
+func (p *serverPool) commitsLocked(*Server) bool { return !p.blockedLocked() }
+
 // blockedLocked reports whether a server of the last reform has failed, so that sessions wait for its pages.
 func (p *serverPool) blockedLocked() bool {
 	return slices.ContainsFunc(p.stable, func(x *serverInstance) bool { return !x.joined || !x.responds() })

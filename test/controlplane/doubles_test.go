@@ -32,6 +32,12 @@ func TestMinorityProcedure(t *testing.T) {
 	})
 }
 
+func TestWriteInDoubt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		controlplane.WriteInDoubt(t, start(t, hatest.NewGroup("m1", "m2", "m3"), ha.Durability{}, "m1", "m2", "m3"))
+	})
+}
+
 func TestPoolFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		controlplane.Failover(t, start(t, hatest.NewPool("m1", "m2"), ha.Durability{}, "m1", "m2"))

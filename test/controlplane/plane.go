@@ -74,18 +74,7 @@ func RunWithout(ctx context.Context, admin *ha.Admin, lost []ha.MemberID) (ha.Me
 	if err != nil {
 		return "", err
 	}
-	spec := ha.RunModeSpec{Mode: ha.RunMinority, Stopped: lost, Reason: "the majority is lost"}
-	err = retry(ctx, func() error { // the survivor's server may still be restarting
-		p, err := admin.Plan(ctx, spec.Order())
-		if err == nil && len(p.Obstacles) > 0 {
-			err = fmt.Errorf("minority mode is blocked: %v", p.Obstacles)
-		}
-		return err
-	})
-	if err != nil {
-		return "", err
-	}
-	answer, err := admin.SetRunMode(ctx, spec)
+	answer, err := admin.SetRunMode(ctx, ha.RunModeSpec{Mode: ha.RunMinority, Stopped: lost, Reason: "the majority is lost"})
 	return answer.Primary, err
 }
 

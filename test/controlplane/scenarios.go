@@ -148,6 +148,65 @@ func MinorityProcedure(t *testing.T, c Cluster) {
 	}
 }
 
+// WriteInDoubt loses both followers of a DCF group of three while a client writes. The double and the real
+// servers must give the same result at each step. The store must not run on the lost hosts.
+func WriteInDoubt(t *testing.T, c Cluster) {
+	s := newScenario(t)
+	expect := func(step string, got, want any) {
+		t.Helper()
+		t.Logf("%s: %v", step, got)
+		if got != want {
+			t.Errorf("%s: got %v, want %v", step, got, want)
+		}
+	}
+	before := s.healthy(c, "at the start")
+	var lost []ha.MemberID
+	for _, m := range before.Members {
+		if m.Name != before.Primary {
+			lost = append(lost, m.Name)
+			c.PowerOff(m.Name)
+		}
+	}
+	expect("a write just after the loss of the majority", s.outcome(c.Table), writeInDoubt)
+	doubtful := s.last
+
+	_, err := c.Admin.SetRunMode(s.ctx, ha.RunModeSpec{Mode: ha.RunMinority})
+	expect("minority mode without a list of stopped servers is refused", errors.As(err, new(*ha.RefusedError)), true)
+	survivor, err := RunWithout(s.ctx, c.Admin, lost)
+	expect("the error of the first request for minority mode", err, nil)
+	expect("the survivor is the old leader", survivor == before.Primary, true)
+	s.commit(c.Table, "in minority mode")
+	rows, err := c.Table.Rows(s.ctx)
+	s.must(err)
+	expect("the row in doubt exists", slices.Contains(rows, doubtful), true)
+	expect("a write in minority mode", s.outcome(c.Table), writeAcknowledged)
+
+	for _, name := range lost {
+		c.Boot(name)
+	}
+	expect("the error of the return to normal mode", ReturnToNormal(s.ctx, c.Admin), nil)
+	s.acked = append(s.acked, doubtful) // a client has seen it
+	expect("the mode at the end", s.healthy(c, "in normal mode").Group.Mode, ha.RunNormal)
+}
+
+// The outcomes of a write, as a client sees them.
+const (
+	writeAcknowledged = "acknowledged"
+	writeRefused      = "failed at once"
+	writeInDoubt      = "waited, and then failed"
+)
+
+func (s *scenario) outcome(table Table) string {
+	began := time.Now()
+	switch err := s.insert(table); {
+	case err == nil:
+		return writeAcknowledged
+	case time.Since(began) < time.Second:
+		return writeRefused
+	}
+	return writeInDoubt
+}
+
 // FileAccess publishes a file in the volume group "data", and reads it after a crash of the server.
 func FileAccess(t *testing.T, client *dss.Client, kill, restart func()) {
 	s := newScenario(t)

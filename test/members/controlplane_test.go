@@ -58,6 +58,20 @@ func TestControlPlaneMinorityProcedure(t *testing.T) {
 	s.CheckTables()
 }
 
+func TestControlPlaneWriteInDoubt(t *testing.T) {
+	const store = "10.77.0.254:2379"
+	s := initGroup(t, "--etcd", store)
+	if s == nil {
+		return
+	}
+	s.store = s.StartEtcd("etcd", store)
+	s.Start(s.Hosts...)
+	s.openAdmin(s.Hosts[0])
+	s.wholeGroup()
+	controlplane.WriteInDoubt(t, s.forScenario())
+	s.CheckTables()
+}
+
 func TestControlPlanePoolFailover(t *testing.T) {
 	p := newPool(t)
 	if p == nil {
