@@ -19,6 +19,9 @@ import (
 // represents one local data directory and the server that runs on it. It does not decide which
 // member is primary.
 //
+// The server must replicate a log: elections compare the members' timelines and log positions, and a standby that
+// reports no progress is never elected. For a service without such data, use a plain leader election instead.
+//
 // A manager may call Observe at any time, even while another method is running. It calls the other
 // methods one at a time, with one exception: Stop may be called while a method whose context has
 // just been cancelled is still running. Stop must then take precedence: once Stop has returned nil,

@@ -12,8 +12,8 @@
 //
 // A server exits at startup unless [Library.Version] equals the version that the server was built
 // with ("dms library version is not matched"), so check the version before replacing a library.
-// [Library.Memory] returns the memory that the library needs in addition to the server's own
-// buffers. If the buffers are small, the library needs more memory than they do.
+// [Library.Memory] returns an upper limit of the memory that the library uses in addition to the
+// server's own buffers. A server usually uses a small part of it.
 //
 // # What is not here
 //

@@ -42,8 +42,11 @@ func (l *Library) Version() int { return l.lib.Version() }
 // each, or "" if the library does not report them.
 func (l *Library) Build() string { return l.lib.Build() }
 
-// Memory returns the number of bytes that the library allocates at server startup for an instance
-// of this size (dms_calc_mem_usage). The error lists all problems with the sizing. It matches
+// Memory returns an upper limit of the bytes that the library can allocate for an instance of this size
+// (dms_calc_mem_usage). It counts each pool at its maximum of 64 extensions, although a server starts with one. With
+// 6.0.2, the limit was 20 GiB for an instance that used less than 1 GiB, so do not size a machine by it.
+//
+// The error lists all problems with the sizing. It matches
 // errors.ErrUnsupported if the library lacks the function (before 6.0) or its structure layout is
 // unknown, and is a [*dms.Error] if the library rejects the call.
 func (l *Library) Memory(s Sizing) (int64, error) {

@@ -13,7 +13,8 @@ import (
 )
 
 // ConnectDatabase opens a session in a database of this member's server, as the engine's own user.
-// The caller must close it.
+// The caller must close it. The session's search_path is pg_catalog, so that no user's object can run with these
+// privileges. Name other objects with their schema, as in public.orders.
 func (e *Engine) ConnectDatabase(ctx context.Context, database string) (conn *pgx.Conn, err error) {
 	cfg, err := engine.ParseConfig(e.ConnString(database), false)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 // ConnectDatabase opens a superuser session in a database of this member's server, over the Unix
 // socket. The caller must close it. Commits in the session do not wait for standbys. If clients occupy all
 // connections, the session takes a slot for replication, and supports only the simple protocol.
+// Its search_path is pg_catalog, so name other objects with their schema, as in public.orders.
 func (e *Engine) ConnectDatabase(ctx context.Context, database string) (*pgx.Conn, error) {
 	cfg, err := e.local.config(route{database: database}, applicationName)
 	if err != nil {
