@@ -18,6 +18,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
@@ -107,11 +108,12 @@ type Config struct {
 	PrewarmRate ha.Bytes
 
 	// DCF states that the database elects its primary itself. Every member starts as a standby, and
-	// the engine only requests elections.
+	// the engine only requests elections. It needs [ha.ArbitrationDCF] in the cluster's settings. A new node needs
+	// dcf_node_id, dcf_config and dcf_data_path in Parameters; [dcf.Mesh.Settings] generates them. See the example of [New].
 	DCF bool
 
 	// Parameters are additional server settings, such as shared_buffers, and must be the same on
-	// all members. Settings that the engine manages are rejected. [Engine.SetParameters] changes
+	// all members, except for a DCF node's number and paths. Settings that the engine manages are rejected. [Engine.SetParameters] changes
 	// them while the server is running.
 	Parameters map[string]string
 
@@ -244,8 +246,30 @@ func (c Config) socketPath() string { return filepath.Join(c.RunDir, ".s.PGSQL."
 
 // Validate reports all problems that can be found without inspecting the machine, one per line,
 // each with the field, its value and the rule. Its verdict on a parameter's value comes from the tables
-// of package conf; [New] has the server decide instead.
+// of package conf; [New] has the server decide instead. If Parameters describe a DCF node, they must describe
+// it completely; New also accepts a node whose existing postgresql.conf has the rest.
 func (c Config) Validate() error {
+	v := c.validate()
+	if c.describesGroup() {
+		for _, fault := range c.withDefaults().groupFaults() {
+			v.doubt(dcf.ParamConfig, fault)
+		}
+	}
+	return errors.Join(v.list...)
+}
+
+// validateHere is like Validate, but checks the DCF node only if the data directory contributes no settings.
+func (c Config) validateHere() error {
+	v := c.validate()
+	if c.createsGroupNode() {
+		for _, fault := range c.withDefaults().groupFaults() {
+			v.add("Parameters", "%w", fault)
+		}
+	}
+	return errors.Join(v.list...)
+}
+
+func (c Config) validate() *problems {
 	c = c.withDefaults()
 	v := &problems{}
 	v.peer("Member, Host, Port", c.self())
@@ -289,7 +313,7 @@ func (c Config) Validate() error {
 	if _, err := gsconf.ParseAccess(c.Access); err != nil {
 		v.add("Access", "%w", err)
 	}
-	return errors.Join(v.list...)
+	return v
 }
 
 func (c Config) validatePeers(v *problems) {
@@ -335,6 +359,7 @@ func (c Config) validateParameters(v *problems) {
 		switch {
 		case !settingName.MatchString(name):
 			v.add("Parameters", "%q is not a lower-case parameter name", name)
+		case c.DCF && name == dcf.ParamEnable && value == "on": // as dcf.Mesh generates it
 		case isManaged(name), len(c.OtherCluster) > 0 && strings.HasPrefix(name, crossPrefix):
 			v.add("Parameters", "%s is managed by the engine", name)
 		case name == "wal_level" && value != "hot_standby" && value != "logical":

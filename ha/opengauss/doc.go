@@ -9,6 +9,9 @@
 //		Peers: []opengauss.Peer{{"m2", "10.0.0.2", 5432}, {"m3", "10.0.0.3", 5432}},
 //	})
 //
+// Pass the engine to ha.Start. The examples of [New] are complete programs that create and run a streaming cluster
+// and a DCF group, and that of [NewShared] runs a cluster on shared storage.
+//
 // # Parsing
 //
 // Each parser turns text or bytes into a value, and each value can format itself exactly as

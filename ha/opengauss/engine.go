@@ -84,7 +84,7 @@ func New(cfg Config) (*Engine, error) {
 	if err := posix.Require(); err != nil {
 		return nil, fmt.Errorf("opengauss: cannot manage a server: %w", err)
 	}
-	invalid := cfg.Validate()
+	invalid := cfg.validateHere()
 	defaultListen := cfg.Listen == ""
 	cfg = cfg.withDefaults()
 	e := &Engine{instance: instance{cfg: cfg, defaultListen: defaultListen, ops: postmaster.NewOperations()}}
