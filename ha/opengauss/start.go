@@ -4,7 +4,6 @@
 package opengauss
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -98,7 +97,10 @@ func (st *starter) start(ctx context.Context, spec ha.StartSpec) error {
 		return err
 	}
 	found, err := st.control.readOwnWAL(ctx, spec.Confirmed)
-	if err := cmp.Or(err, st.gate.CheckOwnWAL(found)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := st.gate.CheckOwnWAL(found); err != nil {
 		return err
 	}
 	return st.launcher.launch(ctx, duty{sync: names}, ha.StartPrimary)

@@ -4,7 +4,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,7 +68,10 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		}
 		e.log.Info("the server exited while the manager was adopting it", zap.Error(err))
 	}
-	if err := cmp.Or(e.dir.CheckVolumes(), e.gate.CheckOwnWAL(e.custodian.findReset())); err != nil {
+	if err := e.dir.CheckVolumes(); err != nil {
+		return err
+	}
+	if err := e.gate.CheckOwnWAL(e.custodian.findReset()); err != nil {
 		return err
 	}
 	if spec.Mode == ha.StartPrimary || spec.Upstream.Address == "" {

@@ -39,8 +39,12 @@ func (cu *custodian) barArchive(ctx context.Context, up ha.Upstream, args []stri
 	if !cu.gate.Marks().Allow(custody.ReadArchive) {
 		return cu.gate.BarAll()
 	}
-	if copied, err := engine.Exists(cu.dir.Path(pgdata.BackupLabel)); copied || err != nil { // the WAL is not its own
-		return cmp.Or(err, cu.noteCopyStart())
+	copied, err := engine.Exists(cu.dir.Path(pgdata.BackupLabel))
+	if err != nil {
+		return err
+	}
+	if copied { // the WAL is not its own
+		return cu.noteCopyStart()
 	}
 	c, cerr := cu.control.Read(ctx)
 	dir, derr := walfile.Open(cu.dir.Path("pg_wal"), walfile.PostgreSQL)

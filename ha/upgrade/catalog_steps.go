@@ -149,7 +149,7 @@ func (u *catalogUpgrade) end(ctx context.Context, phase Phase) error {
 	if _, err := u.pin(ctx, u.oldPin(false)); err != nil {
 		return err
 	}
-	return cmp.Or(u.enter(ctx, phase), failure)
+	return cmp.Or(u.enter(ctx, phase), failure) // the phase is recorded after that failure too
 }
 
 // rollBack first restarts the standbys that run the new programs without streaming, for which roll would wait.

@@ -152,7 +152,8 @@ func (s *Standby) FetchWAL(ctx context.Context) (grown bool, err error) {
 		if len(local) < shared || !bytes.Equal(local[:shared], content[:shared]) {
 			return false, fmt.Errorf("the archive has a different segment %s, so a failover may have discarded the WAL of the backup", name)
 		}
-		grown, shared = grown || !bytes.Equal(local, content), 0
+		grown = grown || !bytes.Equal(local, content)
+		shared = 0
 		if err := s.store(name, content); err != nil {
 			return false, err
 		}

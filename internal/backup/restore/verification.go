@@ -166,9 +166,12 @@ func (v Verification) createScratch(lock *os.File) (scratch, error) {
 // removeScratch removes the directory that the lock file names, once its processes have exited.
 func (v Verification) removeScratch(ctx context.Context, j *Job, lock *os.File) error {
 	text, err := os.ReadFile(lock.Name())
+	if err != nil {
+		return err // the file keeps the name for the next attempt
+	}
 	dir := string(text)
-	if err != nil || !filepath.IsAbs(dir) || !strings.HasPrefix(filepath.Base(dir), scratchPrefix) {
-		return cmp.Or(err, lock.Truncate(0))
+	if !filepath.IsAbs(dir) || !strings.HasPrefix(filepath.Base(dir), scratchPrefix) {
+		return lock.Truncate(0)
 	}
 	if err = j.AwaitOrphans(ctx); err == nil {
 		err = os.RemoveAll(dir)

@@ -170,7 +170,7 @@ func (w *pointWatch) check(ctx context.Context) error {
 	if w.tracker.Point(time.Now()).LSN < status.Backups.RecoveryPoint.LSN {
 		w.broken = true // the status must not fall back without the alarm
 	}
-	return cmp.Or(w.publish(ctx), err)
+	return cmp.Or(w.publish(ctx), err) // a broken archive still has a recovery point
 }
 
 // publish saves the recovery point where the member's status takes it from. A doubtful clock can only move it back.

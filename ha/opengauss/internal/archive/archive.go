@@ -184,7 +184,7 @@ func (k *Keeper) Round(ctx context.Context, primary bool, position ha.LSN) error
 			return err
 		}
 	}
-	return cmp.Or(k.flush(ctx, settings, primary), k.resolve(undecided, settings))
+	return cmp.Or(k.flush(ctx, settings, primary), k.resolve(undecided, settings)) // independent steps, so both run
 }
 
 // fill archives the segments that a promoted server received as a standby. It keeps those that it

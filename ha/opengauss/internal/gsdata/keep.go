@@ -5,7 +5,6 @@ package gsdata
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -163,8 +162,11 @@ func digest(path string) ([]byte, error) {
 // two is complete.
 func moveEntry(from, to string) error {
 	err := os.Rename(from, to)
+	if err == nil {
+		return atomicfile.SyncDir(filepath.Dir(to))
+	}
 	if !errors.Is(err, syscall.EXDEV) && !errors.Is(err, syscall.EBUSY) { // the latter for a mount point
-		return cmp.Or(err, atomicfile.SyncDir(filepath.Dir(to)))
+		return err
 	}
 	if err := copyEntry(from, to); err != nil {
 		return err

@@ -115,7 +115,10 @@ func (d *Dir) MarkComplete() error {
 	if err := d.Unmark(BrokenMarker); err != nil {
 		return err
 	}
-	return cmp.Or(d.Incomplete().Unbind(), d.Unmark(sweptMarker))
+	if err := d.Incomplete().Unbind(); err != nil {
+		return err
+	}
+	return d.Unmark(sweptMarker)
 }
 
 // RememberSystem writes SystemMarker, unless it has that identifier already.
