@@ -160,6 +160,8 @@ func (v Votes) CheckMinorityVotes(votes int) error {
 // CanSplit reports whether two disjoint sets of nodes could each reach the given number of votes
 // and have a leader at the same time. That can happen if the number is at most half of the votes
 // and the other nodes are not fenced.
+//
+// For example, with three nodes of weight 1, one vote can split the group, and two cannot.
 func (v Votes) CanSplit(votes int) bool {
 	// Compute every vote total that a subset of the nodes can have. The other nodes hold the
 	// remaining votes.

@@ -58,17 +58,17 @@ func TestLeave(t *testing.T) {
 				l.has(primary, "without a manager")
 				l.pass(20 * time.Second)
 				if bites := dogs[primary].bites(); bites != 0 || l.status().Primary != primary {
-					l.Errorf("%d bites, the primary is %s", bites, l.status().Primary)
+					l.Errorf("the watchdog fired %d times, and the primary is %s; want never, and %s", bites, l.status().Primary, primary)
 				}
 				if err := l.nodes[primary].Leave(l.Context()); err != nil {
-					l.Errorf("the next one: %v", err)
+					l.Errorf("Leave of the restarted manager = %v, want nil", err)
 				}
 				if err := l.nodes[primary].Leave(l.Context()); !errors.Is(err, ha.ErrClosed) {
-					l.Errorf("once more: %v", err)
+					l.Errorf("a second Leave = %v, want ErrClosed", err)
 				}
 				l.pass(20 * time.Second) // the manager is not restarted
 				if bites, writable := dogs[primary].bites(), l.servers.Server(primary).Writable(); quorum != (bites == 0) || quorum != writable {
-					l.Errorf("%d bites, %s is writable: %v", bites, primary, writable)
+					l.Errorf("without a manager, the watchdog fired %d times, and %s is writable: %t; want a running server only in quorum mode", bites, primary, writable)
 				}
 			})
 		})

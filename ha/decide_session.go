@@ -180,6 +180,8 @@ func (ss *session) leaseEnds() Instant { return ss.renewedAt.Add(ss.ttl) }
 
 // expiredInStore reports whether the lease has also expired by the store's clock, assuming that the
 // last renewal reached the store.
+//
+// For example, a renewal with a TTL of 5 s was tried at 10 s. The lease has expired at 15 s, plus 0.1 s for drift, plus StoreSlack.
 func (ss *session) expiredInStore() bool {
 	return ss.reached(max(ss.renewedAt, ss.renewalTriedAt).Add(ss.ttl + ss.ttl*2*MaxDrift/1000 + StoreSlack))
 }
@@ -209,6 +211,9 @@ func (r writeRight) ends() Instant {
 // deadline is [Machine.Deadline] during a decision.
 func (ss *session) deadline() Instant { return ss.writeRight().deadline() }
 
+// deadline is the end of the right to write, less the margin. For example, with a TTL of 5 s and a margin of 1 s, a renewal
+// is sent at 10 s. The store keeps the lease until at least 15 s, the manager stops writes at 14 s, and the
+// watchdog fires by 14.75 s.
 func (r writeRight) deadline() Instant { return r.ends().Add(-r.margin) }
 
 func (r writeRight) fireBy() Instant { return r.ends().Add(-r.margin / 4) }

@@ -150,6 +150,8 @@ func presumedUntil(m *Machine, v *View, set *Settings) Instant {
 // vouchedAt returns the last time at which a primary had enough connected standbys to commit,
 // according to the latest observation. Another member can be elected only after so many standbys
 // have detached that the primary can no longer commit.
+//
+// For example, K is 2, and at 10 s three standbys have been silent for 0.1, 0.4 and 3 s. Two of them were connected at 9.6 s.
 func vouchedAt(v *View) Instant {
 	o := &v.Obs
 	if !v.ObsKnown || o.Sync.K == 0 {
@@ -193,10 +195,15 @@ func (m *Machine) othersWrite(now Instant, self *Self, c *Cluster) bool {
 
 // drifted returns d plus an allowance for clock drift. Once that much time has passed on this
 // node's clock, at least d has passed on every other node's clock.
+//
+// For example, one clock may be 1% fast and another 1% slow, so 5 s becomes 5.1 s.
 func drifted(d time.Duration) time.Duration { return d + d*2*MaxDrift/1000 }
 
 // holdOffFor returns how long after the start of a term an earlier primary may still report that it
 // takes writes.
+//
+// For example, with the default settings, the old primary has published a WritesFor of 1.2 s, so the wait is 1.224 s. After a
+// forced failover it is twice the 2.67 s of signLasts.
 func (wc *writeClaim) holdOffFor(next *Reign) time.Duration {
 	r := &wc.c.Reign
 	if next.Fenced != FenceLockedOut {

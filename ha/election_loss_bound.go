@@ -61,6 +61,9 @@ func (in *LossInput) primaryEnd(m MemberID) position {
 
 // held returns the furthest WAL position that at least K of a rule's members may have reached. If
 // the rule has fewer than K members, the result precedes every write.
+//
+// For example, K is 2, two standbys end at 100 and 80, and the third was not seen. The third may have anything, so two can
+// have reached 100, and nothing after 100 was acknowledged.
 func (in *LossInput) held(r *SyncRule) position {
 	if r.K <= 0 {
 		return endless

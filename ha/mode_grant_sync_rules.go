@@ -10,6 +10,9 @@ import "slices"
 // on at least K of its standbys. For each rule, the selection must therefore either include the
 // primary or omit fewer than K standbys. A rule with K = 0 imposes no requirement, because its
 // writes may exist only on the primary (see the function asynchronous).
+//
+// For example, a rule has K = 2 of four standbys. Any 4 - 2 + 1 = 3 of them include one of the two that confirmed a
+// write. Two do not suffice, because the other two may have confirmed it.
 func rulesHold(rules []SyncRule, members []Member, seen func(*Member) bool) bool {
 	for _, r := range rules {
 		if r.K == 0 {

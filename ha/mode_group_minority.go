@@ -236,6 +236,8 @@ func furtherThan(c *Cluster, name MemberID, timeline uint32, index uint64) Membe
 // rule for [JudgeLoss]. With equal weights, the rule requires any majority of the voters. With
 // unequal weights, K is the smallest number of voters that can form a majority. If an earlier
 // survivor is replaced by force, it may hold acknowledged writes that no other member has.
+//
+// For example, with the weights 3, 1, 1 and 1, a majority has 4 votes, which two nodes can reach. K is then 2.
 func groupLoss(c *Cluster, survivor MemberID, end MemberEnd, g *Group, before *Minority) Loss {
 	var weights []int
 	var voters []MemberID

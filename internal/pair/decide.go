@@ -141,6 +141,10 @@ func (s Situation) query(timeout time.Duration, own Step) []Step {
 }
 
 // nextWindow returns the silence at which a member's present or next window opens.
+//
+// A round is one turn of each host. For example, with a window of 5.25 s and a turn of 21.75 s, a round lasts 43.5 s, and the
+// first rank's windows open at 1.5, 45 and 88.5 s. After 47 s of silence, one whole round has passed since 1.5 s, so the
+// result is 45 s. After 51 s, that window has closed, and the result is 88.5 s.
 func nextWindow(silent time.Duration, rank Rank, window, turn time.Duration) time.Duration {
 	opens := turns.First
 	if rank == RankSecond {

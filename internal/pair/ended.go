@@ -33,4 +33,7 @@ func EndedBy(c *ha.Cluster, name ha.MemberID) Ended {
 
 // Covers reports whether a promotion needs no second call of the device. A restarted host needs a new term to accept
 // writes, and has had none if the promotion's term is the next.
+//
+// For example, m1 is powered off in term 4. That covers the promotion of m2 to term 5. It does not cover one to term 6,
+// because m1 may have booted and been the primary of term 5.
 func (e Ended) Covers(info ha.FenceInfo) bool { return e.Member == info.Old && info.Term == e.Term+1 }

@@ -127,7 +127,10 @@ func TestFullDirectoriesAreReadInTurn(t *testing.T) {
 	for range 7 {
 		names, err := seen.read([]string{"a", "b", "c", "open"}, 2, func(dir string) ([]string, error) {
 			reads[dir]++
-			return []string{"1", "2"}[:2-len(dir)/4], nil
+			if dir == "open" {
+				return []string{"1"}, nil
+			}
+			return []string{"1", "2"}, nil // a full directory
 		})
 		if len(names) != 7 || err != nil {
 			t.Fatalf("read() = %v, %v, want 7 names", names, err)
