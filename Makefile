@@ -5,25 +5,31 @@ LONGTESTS := $(GO) run ./internal/testinfra/cmd/longtests
 
 # The compiler and the linker are faster with fewer garbage collections. These targets use no build
 # flags, so they share the build cache with a plain "go test".
-demo dashboard test long: export GOGC ?= 400
+compile demo dashboard test long: export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help demo dashboard test long ci check search opengauss lint compat api generate packages release
+.PHONY: compile help demo dashboard test long ci check search opengauss lint compat api generate packages release
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-demo: ## build bin/gausskit, and show a failover of three members; unpacks PostgreSQL into a cache if it is missing
+compile:
+	@echo "Compiling gausskit. The first time, that takes about 4 minutes on two cores."
 	$(GO) build -o bin/ ./cmd/gausskit
+
+demo: compile ## build bin/gausskit, and show a failover of three members; unpacks PostgreSQL into a cache if it is missing
 	@tools/with-postgres bin/gausskit demo --failover
 
-dashboard: ## run the cluster of "make demo" and its dashboard until Ctrl-C
-	$(GO) build -o bin/ ./cmd/gausskit
+dashboard: compile ## run the cluster of "make demo" and its dashboard until Ctrl-C
 	@tools/with-postgres bin/gausskit demo
 
+# Go links one program for each package with tests, and most private packages are small. So by default these run only
+# for the public packages, the command, and the private packages that decide about data or power. CI runs them for all.
+PACKAGES ?= $(or $(shell $(GO) list ./... | grep -v /internal/),./...) ./internal/data/gate ./internal/data/custody ./internal/pair
+
 # Many short tests wait for a server, so one more package runs than there are processors. "make lint" runs vet.
-test: ## run the short tests of the SDK, some on real PostgreSQL
-	tools/with-postgres $(GO) test -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) ./...
+test: ## run the short tests of the public packages, some on real PostgreSQL; PACKAGES=./... adds the private ones
+	@tools/with-postgres $(GO) test -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(PACKAGES)
 
 long: ## run the long and short tests that match RUN, such as RUN='^ha/postgres '; FLAGS=-h lists more options
 	@tools/with-postgres $(LONGTESTS) -run '$(value RUN)' $(FLAGS)
