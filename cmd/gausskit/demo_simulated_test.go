@@ -8,7 +8,9 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -39,6 +41,7 @@ func TestSimulatedDemoShowsAFailoverAndServesThePage(t *testing.T) {
 	if found == nil || found[1] == found[2] {
 		t.Fatalf("the demo printed the following, want a failover that matches %s:\n%s", want, text)
 	}
+	checkFrontPage(t, text)
 	for path, want := range map[string]string{"": "<html", "history": found[2]} {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, found[3]+path, nil)
 		if err != nil {
@@ -54,5 +57,23 @@ func TestSimulatedDemoShowsAFailoverAndServesThePage(t *testing.T) {
 		if err != nil || !strings.Contains(string(body), want) {
 			t.Errorf("GET /%s = %.300s, %v, want it to contain %q", path, body, err, want)
 		}
+	}
+}
+
+// checkFrontPage compares the events that the demo has printed with those in the README, except for their times and members.
+func checkFrontPage(t *testing.T, printed string) {
+	t.Helper()
+	page, err := os.ReadFile("../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	events := func(text string) (all []string) {
+		for _, m := range regexp.MustCompile(`(?m)^\d\d:\d\d:\d\d\.\d  (.*)$`).FindAllStringSubmatch(text, -1) {
+			all = append(all, regexp.MustCompile(`m\d`).ReplaceAllString(m[1], "mN"))
+		}
+		return all
+	}
+	if got, want := events(printed), events(string(page)); !slices.Equal(got, want) {
+		t.Errorf("the demo printed the events %q, want those of the README: %q", got, want)
 	}
 }

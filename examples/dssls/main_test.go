@@ -104,7 +104,7 @@ func TestListingsOfAVolumeGroup(t *testing.T) {
 	} {
 		out, errs, code := dssls(t, volumes, test.args...)
 		if errs != "" || code != 0 {
-			t.Errorf("%s: exit status %d: %s", test.golden, code, errs)
+			t.Errorf("%s: exit status %d: %s; want errs = \"\" and code = 0", test.golden, code, errs)
 		}
 		golden(t, test.golden, out)
 	}
@@ -118,19 +118,19 @@ func TestDamageIsReportedWithItsLocation(t *testing.T) {
 	flip(t, volumes[1], 4<<20+4*512+20) // the fifth node
 	out, _, code := dssls(t, volumes, "-check")
 	if code != 1 {
-		t.Errorf("exit status %d", code)
+		t.Errorf("exit status %d; want 1", code)
 	}
 	golden(t, "damaged_check.txt", out)
 	out, errs, code := dssls(t, volumes, "-R")
 	if code != 1 {
-		t.Errorf("exit status %d", code)
+		t.Errorf("exit status %d; want 1", code)
 	}
 	golden(t, "damaged_list.txt", out+"--- errors\n"+errs)
 
 	to := filepath.Join(t.TempDir(), "out")
 	_, errs, code = dssls(t, volumes, "-copy", "+data", "-to", to)
 	if code != 1 || !strings.Contains(errs, "file table block: checksum") {
-		t.Errorf("exit status %d: %s", code, errs)
+		t.Errorf("exit status %d: %s; want code = 1 and the text \"file table block: checksum\"", code, errs)
 	}
 	if b, err := os.ReadFile(filepath.Join(to, "postgresql.conf")); err != nil || string(b) != "port = 5432\n" {
 		t.Errorf("what is whole must be copied: %q, %v", b, err)
@@ -141,7 +141,7 @@ func TestCopyOutOfAVolumeGroup(t *testing.T) {
 	volumes := images(t)
 	to := filepath.Join(t.TempDir(), "out")
 	if _, errs, code := dssls(t, volumes, "-copy", "+data", "-to", to); code != 0 || errs != "" {
-		t.Fatalf("exit status %d: %s", code, errs)
+		t.Fatalf("exit status %d: %s; want code = 0 and errs = \"\"", code, errs)
 	}
 	var got []string
 	err := filepath.WalkDir(to, func(path string, d fs.DirEntry, err error) error {
@@ -167,19 +167,19 @@ func TestCopyOutOfAVolumeGroup(t *testing.T) {
 		t.Errorf("time of the copy: %v", err)
 	}
 	if _, errs, code := dssls(t, volumes, "-copy", "base", "-to", to); code != 1 || !strings.Contains(errs, "file already exists") {
-		t.Errorf("exit status %d: %s", code, errs)
+		t.Errorf("exit status %d: %s; want code = 1 and the text \"file already exists\"", code, errs)
 	}
 	if out, errs, code := dssls(t, volumes, "-copy", "base/1/1247", "-to", "-"); code != 0 || out != "a table\n" {
-		t.Errorf("exit status %d: %q %s", code, out, errs)
+		t.Errorf("exit status %d: %q %s; want code = 0 and out = \"a table\\n\"", code, out, errs)
 	}
 	one := filepath.Join(t.TempDir(), "one")
 	recycled, _, _ := dssls(t, volumes, "-recycle")
 	table, open, _ := strings.Cut(recycled, "\n")
 	if strings.TrimSpace(open) != "open#12" { // deleted, but still listed in its directory
-		t.Errorf("recycled: %q", recycled)
+		t.Errorf("recycled: %q; want strings.TrimSpace(open) = \"open#12\"", recycled)
 	}
 	if _, errs, code := dssls(t, volumes, "-recycle", "-copy", table, "-to", one); code != 0 {
-		t.Errorf("exit status %d: %s", code, errs)
+		t.Errorf("exit status %d: %s; want 0", code, errs)
 	}
 	if b, err := os.ReadFile(one); err != nil || string(b) != "a dropped table\n" {
 		t.Errorf("copied file = %q, %v; want the dropped table", b, err)
@@ -199,7 +199,7 @@ func TestDamagedCopyLeavesNothing(t *testing.T) {
 		t.Errorf("exit status %d: %s", code, errs)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 0 {
-		t.Errorf("left behind: %v, %v", left, err)
+		t.Errorf("left behind: %v, %v; want len(left) = 0 and no error", left, err)
 	}
 }
 
@@ -236,7 +236,7 @@ func TestUsageErrors(t *testing.T) {
 		{volumes[:1], []string{"-group"}, "/dev/dss/data1: no such file"},
 	} {
 		if _, errs, code := dssls(t, test.volumes, test.args...); code != 1 || !strings.Contains(errs, test.want) {
-			t.Errorf("%v: exit status %d: %s", test.args, code, errs)
+			t.Errorf("%v: exit status %d: %s; want code = 1 and the text %q", test.args, code, errs, test.want)
 		}
 	}
 }

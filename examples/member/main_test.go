@@ -34,7 +34,8 @@ func TestPageShowsTheProgram(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, excerpt, _ := bytes.Cut(page, []byte("```go\n"))
+	_, section, _ := bytes.Cut(page, []byte("## PostgreSQL\n"))
+	_, excerpt, _ := bytes.Cut(section, []byte("```go\n"))
 	excerpt, _, found := bytes.Cut(excerpt, []byte("```"))
 	if !found {
 		t.Fatal("docs/sdk/manager.md has no Go code, want an excerpt of main.go")

@@ -70,7 +70,7 @@ func (p *program) lines(n int) {
 func checkNothingLeft(t *testing.T, dir string) {
 	t.Helper()
 	if left := leftovers(t, dir); left != "" {
-		t.Errorf("left behind: %s", left)
+		t.Errorf("left behind: %s; want \"\"", left)
 	}
 }
 

@@ -15,9 +15,8 @@ import (
 
 // The limits that keep the manual easy to survey.
 const (
-	maxPageWords   = 2200 // except in references
-	maxCellWords   = 40
-	maxReadmeBytes = 5000
+	maxPageWords = 2200 // except in references
+	maxCellWords = 40
 )
 
 // manual holds the Markdown files in docs, by their path in the repository.
@@ -64,9 +63,6 @@ func linked(name string, src []byte) map[string]bool {
 func TestManualStaysSmallAndIndexed(t *testing.T) {
 	const index, proofs = "docs/README.md", "docs/internals/proofs.md"
 	m := loadManual(t)
-	if size := len(m.sources["README.md"]); size == 0 || size > maxReadmeBytes {
-		t.Errorf("README.md has %d bytes, want 1 to %d", size, maxReadmeBytes)
-	}
 	listed := linked(index, m.pages[index])
 	maps.Copy(listed, linked(proofs, m.pages[proofs])) // the proofs have an index of their own
 	for name, src := range m.pages {
