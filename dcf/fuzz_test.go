@@ -63,7 +63,7 @@ func FuzzParse(f *testing.F) {
 		}
 		if len(c.Nodes) == 0 {
 			if reading.Outcome != dcf.OutcomeEmpty {
-				t.Errorf("the library: %+v", reading)
+				t.Errorf("the library: %+v; want reading.Outcome = OutcomeEmpty", reading)
 			}
 			return
 		}

@@ -26,7 +26,7 @@ func TestLimitsAreInclusive(t *testing.T) {
 			t.Errorf("Parse rejects %s at its limit %s: %v", tt.key, tt.last, err)
 		}
 		if _, err := dcf.Parse(one(tt.key, tt.wrong)); err == nil {
-			t.Errorf("%s %s was accepted", tt.key, tt.wrong)
+			t.Errorf("%s %s was accepted; want an error", tt.key, tt.wrong)
 		}
 	}
 
@@ -38,7 +38,7 @@ func TestLimitsAreInclusive(t *testing.T) {
 	// Try a 63-byte address with a zone, and an address that is one byte longer.
 	zone := "fe80::1%" + strings.Repeat("z", 63-len("fe80::1%"))
 	if _, err := dcf.Parse(one("ip", `"`+zone+`"`)); err != nil {
-		t.Errorf("63 bytes of address: %v", err)
+		t.Errorf("63 bytes of address: %v; want no error", err)
 	}
 	if _, err := dcf.Parse(one("ip", `"`+zone+`z"`)); err == nil {
 		t.Error("64 bytes of address were accepted")
@@ -89,6 +89,6 @@ func TestOneNodeInTwoStreamsMayShareItsAddress(t *testing.T) {
 		}
 	}
 	if got := c.Streams(); len(got) != 2 || got[0] != 1 || got[1] != 2 {
-		t.Errorf("Streams = %v", got)
+		t.Errorf("Streams = %v; want len(got) = 2, got[0] = 1 and got[1] = 2", got)
 	}
 }

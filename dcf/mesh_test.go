@@ -169,10 +169,10 @@ func TestRebuildFindsContradictions(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", tt.name, strings.Join(got, "\n     "), strings.Join(tt.want, "\n     "))
 		}
 		if len(back.Members) != 3 {
-			t.Errorf("%s: %d members", tt.name, len(back.Members))
+			t.Errorf("%s: %d members; want 3", tt.name, len(back.Members))
 		}
 	}
 	if back, found := dcf.Rebuild(nil); len(back.Members) != 0 || len(found) != 0 {
-		t.Errorf("nothing: %v, %v", back, found)
+		t.Errorf("nothing: %v, %v; want len(back.Members) = 0 and len(found) = 0", back, found)
 	}
 }

@@ -181,7 +181,7 @@ func TestSettingsHaveTypes(t *testing.T) {
 		t.Errorf("Duration of a default = %v, %v", d, err)
 	}
 	if n, err := s.Bytes("dcf_mec_fragment_size"); n != 65536 || err != nil {
-		t.Errorf("Bytes = %v, %v", n, err)
+		t.Errorf("Bytes = %v, %v; want n = 65536 and no error", n, err)
 	}
 	if n, err := s.Bytes("dcf_mem_pool_max_size"); n != 2<<30 || err != nil {
 		t.Errorf("Bytes of a default = %v, %v", n, err)
@@ -190,13 +190,13 @@ func TestSettingsHaveTypes(t *testing.T) {
 		t.Errorf("Bool = %v, %v", on, err)
 	}
 	if g, err := s.MajorityGroups(); g.String() != "1,2" || err != nil {
-		t.Errorf("MajorityGroups = %v, %v", g, err)
+		t.Errorf("MajorityGroups = %v, %v; want g.String() = \"1,2\" and no error", g, err)
 	}
 	if m, err := s.ElectionMode(); m != dcf.ElectionDisabled || err != nil {
-		t.Errorf("ElectionMode = %v, %v", m, err)
+		t.Errorf("ElectionMode = %v, %v; want m = ElectionDisabled and no error", m, err)
 	}
 	if id, err := s.NodeID(); id != 1 || err != nil {
-		t.Errorf("NodeID = %v, %v", id, err)
+		t.Errorf("NodeID = %v, %v; want id = 1 and no error", id, err)
 	}
 	bad := dcf.Settings{"dcf_election_timeout": "5s", "dcf_ssl": "x", "dcf_run_mode": "auto"}
 	_, err1 := bad.Duration("dcf_election_timeout")
@@ -244,7 +244,7 @@ func TestChanges(t *testing.T) {
 		}
 	}
 	if got := dcf.Changes(old, changed); len(got) != 3 || dcf.ApplyOf(got) != dcf.ApplyFirstStart {
-		t.Errorf("all: %+v", got)
+		t.Errorf("all: %+v; want len(got) = 3 and dcf.ApplyOf(got) = ApplyFirstStart", got)
 	}
 }
 

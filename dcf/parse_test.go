@@ -103,7 +103,7 @@ func TestRealClustersAreValid(t *testing.T) {
 			continue
 		}
 		if err != nil {
-			t.Errorf("%s: Validate = %v", name, err)
+			t.Errorf("%s: Validate = %v; want no error", name, err)
 		}
 	}
 }
@@ -205,7 +205,7 @@ func TestWithExtra(t *testing.T) {
 	}
 	for _, bad := range [][2]string{{"Port", "1"}, {"zone", "not json"}} {
 		if _, err := n.WithExtra(bad[0], bad[1]); err == nil {
-			t.Errorf("WithExtra(%q) was accepted", bad)
+			t.Errorf("WithExtra(%q) was accepted; want an error", bad)
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 func TestEmptyProblemsGiveNilError(t *testing.T) {
 	none := dcf.Problems(nil)
 	if err := none.Err(); err != nil {
-		t.Errorf("Err: %v", err)
+		t.Errorf("Err: %v; want no error", err)
 	}
 	if err := error(none); errors.Is(err, dcf.ErrInvalid) || !strings.Contains(err.Error(), "no problems found") {
 		t.Errorf("as an error: %v", err)

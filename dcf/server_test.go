@@ -91,7 +91,7 @@ func TestParseServerIsAsLenientAsTheLibrary(t *testing.T) {
 		}
 	}
 	if got := (dcf.ServerNode{Port: 70000}).Listens(); got != 4464 {
-		t.Errorf("port 70000 listens on %d", got)
+		t.Errorf("port 70000 listens on %d; want 4464", got)
 	}
 }
 
@@ -138,7 +138,7 @@ func TestParseServerErrors(t *testing.T) {
 		}
 	}
 	if got := dcf.ParseServer(" [ ] "); got.Outcome != dcf.OutcomeEmpty || got.Outcome.String() != "empty" {
-		t.Errorf("an empty list: %+v", got)
+		t.Errorf("an empty list: %+v; want got.Outcome = OutcomeEmpty and got.Outcome.String() = \"empty\"", got)
 	}
 }
 

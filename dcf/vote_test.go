@@ -55,7 +55,7 @@ func TestVotes(t *testing.T) {
 		}
 	}
 	if v := voters("F1 F1").Votes(2); v.Total != 0 {
-		t.Errorf("stream 2 has %d votes", v.Total)
+		t.Errorf("stream 2 has %d votes; want 0", v.Total)
 	}
 }
 
@@ -170,7 +170,7 @@ func TestCanCommitWaitsForMajorityGroups(t *testing.T) {
 	}
 	for _, tt := range tests {
 		if got := v.CanCommit(tt.groups, tt.ids...); got != tt.want {
-			t.Errorf("CanCommit(%v, %v) = %v", tt.groups, tt.ids, got)
+			t.Errorf("CanCommit(%v, %v) = %v; want %v", tt.groups, tt.ids, got, tt.want)
 		}
 	}
 }
@@ -236,7 +236,7 @@ func TestParseGroups(t *testing.T) {
 	}
 	for _, text := range []string{",", "1,", "x", "1, 2", "-1", "+1", "1,1", "2147483648"} {
 		if g, err := dcf.ParseGroups(text); err == nil {
-			t.Errorf("ParseGroups(%q) = %v", text, g)
+			t.Errorf("ParseGroups(%q) = %v; want an error", text, g)
 		}
 	}
 }

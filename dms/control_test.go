@@ -63,7 +63,7 @@ func TestControlFileInTheOldLayout(t *testing.T) {
 		t.Errorf("written as % x, %v", again[:16], err)
 	}
 	if got, err := dms.ParseControl(page[:16]); err != nil || got != want {
-		t.Errorf("16 bytes: %+v, %v", got, err)
+		t.Errorf("16 bytes: %+v, %v; want %v and no error", got, err, want)
 	}
 	want.RunMode = dms.RunModeStandby
 	if _, err := want.MarshalBinary(); !errors.Is(err, dms.ErrInvalid) {
@@ -77,7 +77,7 @@ func TestDamagedControlPageIsRejected(t *testing.T) {
 		bad := bytes.Clone(good)
 		bad[i] ^= 0x40
 		if got, err := dms.ParseControl(bad); !errors.Is(err, dms.ErrChecksum) {
-			t.Errorf("byte %d: %+v, %v", i, got, err)
+			t.Errorf("byte %d: %+v, %v; want ErrChecksum", i, got, err)
 		}
 	}
 	for name, page := range map[string][]byte{"empty": make([]byte, dms.ControlSize), "text": bytes.Repeat([]byte("x"), 64)} {
@@ -146,6 +146,6 @@ func TestControlChecksum(t *testing.T) {
 	}
 	page[35]++
 	if _, err := dms.ParseControl(page); !errors.Is(err, dms.ErrChecksum) {
-		t.Errorf("another checksum: %v", err)
+		t.Errorf("another checksum: %v; want ErrChecksum", err)
 	}
 }

@@ -53,7 +53,7 @@ func TestInfoInTheMiddleOfASwitchover(t *testing.T) {
 
 func TestInapplicableFactsAreOmitted(t *testing.T) {
 	if got := (dms.Info{}).Facts(); len(got) != 3 {
-		t.Errorf("no reform: %v", got)
+		t.Errorf("no reform: %v; want len(got) = 3", got)
 	}
 	info := mustInfo(t, switchover)
 	info.Promote, info.Demote = 0, 1

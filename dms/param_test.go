@@ -175,7 +175,7 @@ func TestParamCheck(t *testing.T) {
 		}
 		for good := range strings.FieldsSeq(tt.good) {
 			if err := p.Check(good); err != nil {
-				t.Errorf("Check rejects %s = %q: %v", tt.name, good, err)
+				t.Errorf("Check rejects %s = %q: %v; want no error", tt.name, good, err)
 			}
 		}
 		for bad := range strings.SplitSeq(tt.bad, "|") {

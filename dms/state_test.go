@@ -180,7 +180,7 @@ func TestReleases(t *testing.T) {
 		}
 	}
 	if count != 12 {
-		t.Errorf("%d releases", count)
+		t.Errorf("%d releases; want 12", count)
 	}
 	if _, err := dms.ParseRelease("3.1.0"); err == nil {
 		t.Error("3.1.0 has shared storage")

@@ -50,7 +50,7 @@ func TestStatusOfTheLibrary(t *testing.T) {
 		t.Errorf("parseStatus = %+v, %v; want state 2, instance 1, master 3 and no maintenance", s, err)
 	}
 	if _, err := parseStatus(b[:statusSize-1]); !errors.Is(err, ErrOutput) {
-		t.Errorf("cut short: %v", err)
+		t.Errorf("cut short: %v; want ErrOutput", err)
 	}
 }
 

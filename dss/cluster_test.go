@@ -132,7 +132,7 @@ func TestEditFiles(t *testing.T) {
 		t.Error(err)
 	}
 	if err := dss.EditVGs(ctx, dss.VGsPath(home), func(v *dss.VGs) error { return v.Set("log2", "/dev/b") }); !errors.Is(err, dss.ErrInvalid) {
-		t.Errorf("a volume twice: %v", err)
+		t.Errorf("a volume twice: %v; want ErrInvalid", err)
 	}
 	h, err := dss.OpenHome(home)
 	if err != nil || len(h.VGs.Groups()) != 2 {
@@ -140,13 +140,13 @@ func TestEditFiles(t *testing.T) {
 	}
 	left, err := os.ReadDir(filepath.Join(home, "cfg"))
 	if err != nil || len(left) != 2 {
-		t.Errorf("left in cfg: %v, %v", left, err)
+		t.Errorf("left in cfg: %v, %v; want len(left) = 2 and no error", left, err)
 	}
 	if err := dss.EditInst(ctx, filepath.Join(home, "none"), now, func(*dss.Inst) error { return nil }); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a missing file: %v", err)
+		t.Errorf("a missing file: %v; want ErrNotExist", err)
 	}
 	if _, err := dss.OpenHome(filepath.Join(home, "cfg")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("OpenHome: %v", err)
+		t.Errorf("OpenHome: %v; want ErrNotExist", err)
 	}
 }
 
@@ -161,7 +161,7 @@ func TestSecondEditorWaitsForTheFirst(t *testing.T) {
 		ctx, cancel := contextEnded(t)
 		defer cancel()
 		if err := dss.EditInst(ctx, path, now, func(*dss.Inst) error { return nil }); !errors.Is(err, dss.ErrLocked) {
-			t.Errorf("locked: %v", err)
+			t.Errorf("locked: %v; want ErrLocked", err)
 		}
 		return c.Set("INST_ID", "0")
 	})

@@ -260,7 +260,7 @@ func TestVerbsOfReleases(t *testing.T) {
 		}
 	}
 	if calls := cmd.calls(); len(calls) != 3 {
-		t.Errorf("ran %q", calls)
+		t.Errorf("ran %q; want len(calls) = 3", calls)
 	}
 }
 
@@ -284,7 +284,7 @@ func TestCommandsStopWhenCanceled(t *testing.T) {
 		t.Errorf("Status: %v", err)
 	}
 	if err := cmd.Register(t.Context()); !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, dss.ErrUncertain) {
-		t.Errorf("Register: %v", err)
+		t.Errorf("Register: %v; want DeadlineExceeded and ErrUncertain", err)
 	}
 	ctx, cancel := contextEnded(t)
 	defer cancel()
@@ -298,7 +298,7 @@ func TestCommandThatLocksMayFinishAfterItsTimeout(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{"reghl": "sleep 0.5; echo Succeed to register."})
 	cmd.Timeout = 200 * time.Millisecond
 	if err := cmd.Register(t.Context()); err != nil {
-		t.Errorf("Register: %v", err)
+		t.Errorf("Register: %v; want no error", err)
 	}
 }
 

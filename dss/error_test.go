@@ -34,7 +34,7 @@ func TestCodesMatchTheHeader(t *testing.T) {
 		}
 	}
 	if n != 109 {
-		t.Errorf("%d codes", n)
+		t.Errorf("%d codes; want 109", n)
 	}
 	if c := dss.Code(2500); c.Name() != "" || c.Text() != "" || c.String() != "2500" {
 		t.Errorf("an unknown code is %q", c)
@@ -88,7 +88,7 @@ func TestLibraryErrorsMatchSentinels(t *testing.T) {
 				continue
 			}
 			if got := errors.Is(err, target); got != want {
-				t.Errorf("%v: errors.Is(%v) = %v", err, target, got)
+				t.Errorf("%v: errors.Is(%v) = %v; want %v", err, target, got, want)
 			}
 		}
 		if !strings.HasPrefix(err.Error(), "dss: stat +data/x: ") || strings.Contains(err.Error(), "\n") {

@@ -132,7 +132,7 @@ func fenceTwice(cmd standIn, opts dss.FenceOptions) error {
 func TestFenceGivesUpEarly(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{"kickh": kicks, "inq_reg": "echo Begin to inq reg.\nkill -PIPE $$", "inq": clean})
 	if _, err := cmd.Fence(t.Context(), 1, quick); !errors.Is(err, dss.ErrNotFenced) || !errors.Is(err, dss.ErrNoHelper) {
-		t.Errorf("no helper: %v", err)
+		t.Errorf("no helper: %v; want ErrNotFenced and ErrNoHelper", err)
 	}
 	for name, change := range map[string]func(*dss.Cmd) int{
 		"itself":     func(*dss.Cmd) int { return 0 },

@@ -97,7 +97,7 @@ func TestLintOfAPublishedGuide(t *testing.T) {
 		t.Errorf("Nodes() = %v, %+v", nodes, first)
 	}
 	if n := c.Rename("disk_lock_file_path", "_DISK_LOCK_FILE_PATH"); n != 1 {
-		t.Errorf("Rename = %d", n)
+		t.Errorf("Rename = %d; want 1", n)
 	}
 	if err := c.Set("dss_nodes_list", "0:127.0.0.1:17102,1:127.0.0.1:18102"); err != nil {
 		t.Error(err)
@@ -198,7 +198,7 @@ func TestValuesOfParameters(t *testing.T) {
 		}
 	}
 	if v, _ := c.Value("_LOG_FILE_PERMISSIONS", release.V700RC2); v.Int() != 0o600 {
-		t.Errorf("permissions are %o", v.Int())
+		t.Errorf("permissions are %o; want 0o600", v.Int())
 	}
 }
 
@@ -297,7 +297,7 @@ func TestSetKeepsEverythingElse(t *testing.T) {
 		}
 	}
 	if n := c.Unset("_shm_key"); n != 2 {
-		t.Errorf("Unset = %d", n)
+		t.Errorf("Unset = %d; want 2", n)
 	}
 	if _, ok := c.Get("_SHM_KEY"); ok || len(c.Lint(now)) > 0 {
 		t.Errorf("after Unset: %q, %v", c, c.Lint(now))
@@ -324,13 +324,13 @@ func TestInstanceFileFollowsIncludes(t *testing.T) {
 		t.Errorf("Get = %+v", s)
 	}
 	if err := c.Set("_LOG_LEVEL", "3"); !errors.Is(err, dss.ErrOverridden) {
-		t.Errorf("Set: %v", err)
+		t.Errorf("Set: %v; want ErrOverridden", err)
 	}
 	if err := c.Set("INST_ID", "3"); err != nil {
 		t.Error(err)
 	}
 	if _, err := dss.OpenInst(filepath.Join(dir, "none")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("OpenInst: %v", err)
+		t.Errorf("OpenInst: %v; want ErrNotExist", err)
 	}
 }
 

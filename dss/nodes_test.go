@@ -86,7 +86,7 @@ func TestNodes(t *testing.T) {
 		t.Errorf("%s gives %v, %v", text, back, err)
 	}
 	if err := json.Unmarshal([]byte(`{"a":"0:x:1"}`), &back); !errors.Is(err, dss.ErrInvalid) {
-		t.Errorf("a wrong list: %v", err)
+		t.Errorf("a wrong list: %v; want ErrInvalid", err)
 	}
 }
 

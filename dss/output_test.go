@@ -130,7 +130,7 @@ func TestOnlyOutputOfSuccessfulCommandsParses(t *testing.T) {
 		}
 	}
 	if read != 49 {
-		t.Errorf("%d outputs were read", read)
+		t.Errorf("%d outputs were read; want 49", read)
 	}
 }
 
@@ -207,22 +207,22 @@ func TestStructuresInRecordedOutputAreParsed(t *testing.T) {
 	header, err := structs["vg_header"].VGHeader(time.UTC)
 	if want := (dss.VGHeader{Checksum: 4080929202, VolumeType: 0x12345679, EntryVolume: "/opt/omm/dss_home0/dss-dba", VGName: "data",
 		ValidFlag: 0x5f3759df, SoftwareVersion: 2, Created: time.Date(2026, 11, 21, 9, 56, 59, 0, time.UTC)}); err != nil || header != want {
-		t.Errorf("vg_header: %+v, %v", header, err)
+		t.Errorf("vg_header: %+v, %v; want header = %v and no error", header, err, want)
 	}
 	core, err := structs["core_ctrl"].CoreCtrl()
 	if want := (dss.CoreCtrl{Checksum: 2340907091, Version: 94, AUSize: 8 << 20, VolumeCount: 1,
 		FSBlocks:   dss.FreeList{Count: 474, First: dss.BlockID{ID: 8321103999019008, AU: 10, Block: 473}, Last: dss.BlockID{ID: 10240, AU: 10}},
 		AUFreeRoot: 9216, AUCount: 38, Volumes: []dss.VolumeAttr{{Size: 4294967296, HighWaterMark: 394264576, Free: 3900702720}}}); err != nil ||
 		!reflect.DeepEqual(core, want) {
-		t.Errorf("core_ctrl: %+v, %v", core, err)
+		t.Errorf("core_ctrl: %+v, %v; want core = %v and no error", core, err, want)
 	}
 	volumes, err := structs["volume_ctrl"].VolumeCtrl()
 	if want := (dss.VolumeCtrl{Checksum: 2306747946, Version: 8, Defs: []dss.VolumeDef{{Flag: 1, Name: "/opt/omm/dss_home0/dss-dba"}}}); err != nil ||
 		!reflect.DeepEqual(volumes, want) {
-		t.Errorf("volume_ctrl: %+v, %v", volumes, err)
+		t.Errorf("volume_ctrl: %+v, %v; want volumes = %v and no error", volumes, err, want)
 	}
 	if _, err := structs["volume_ctrl"].CoreCtrl(); !errors.Is(err, dss.ErrOutput) {
-		t.Errorf("the wrong structure: %v", err)
+		t.Errorf("the wrong structure: %v; want ErrOutput", err)
 	}
 	if n, err := structs["core_ctrl"].Uint("fs_aux_root.free.last.item"); n != 0 || err != nil {
 		t.Errorf("Uint(fs_aux_root.free.last.item) = %d, %v; want 0", n, err)
@@ -299,7 +299,7 @@ func TestUnknownAndMergedColumns(t *testing.T) {
 	entries := func(text string) []dss.Entry {
 		e, err := dss.ParseEntries(text+"Succeed to ls dir info +data.\n", dss.MeasureKiB, time.UTC)
 		if err != nil {
-			t.Errorf("ParseEntries(%q): %v", text, err)
+			t.Errorf("ParseEntries(%q): %v; want no error", text, err)
 		}
 		return e
 	}

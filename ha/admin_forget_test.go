@@ -53,7 +53,7 @@ func TestDataIsLostButRecordsRemain(t *testing.T) {
 				l.Errorf("AwaitPrimary: %v; want %q", err, want)
 			}
 			if p := l.nodes["m1"].Status().Problem; !strings.Contains(p, want) {
-				l.Errorf("problem of m1: %q", p)
+				l.Errorf("problem of m1: %q; want the text %q", p, want)
 			}
 		}
 		if a := adviceText(l.status()); !strings.Contains(a, `"gausskit forget c1", which can lose`) {
@@ -64,7 +64,7 @@ func TestDataIsLostButRecordsRemain(t *testing.T) {
 			l.Errorf("log:\n%s\nwant a warning about the missing database", strings.Join(lines, "\n"))
 		}
 		if err := l.admin.Forget(l.Context(), "c1"); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), "m1, m2, m3") {
-			l.Fatalf("nodes live: %v", err)
+			l.Fatalf("nodes live: %v; want ErrRefused and the text \"m1, m2, m3\"", err)
 		}
 		for _, n := range l.nodes {
 			if err := n.Close(l.Context()); err != nil {

@@ -78,7 +78,7 @@ func TestSwitchoverAtATime(t *testing.T) {
 			l.Errorf("schedule = %+v, want one to %s and no request in progress", s.Scheduled, to)
 		}
 		if _, err := l.admin.ScheduleSwitchover(l.Context(), "", when); !errors.Is(err, ha.ErrRefused) {
-			l.Errorf("scheduled twice: %v", err)
+			l.Errorf("scheduled twice: %v; want ErrRefused", err)
 		}
 		third := l.other(old, to)
 		if _, err := l.admin.Switchover(l.Context(), third); err != nil {
@@ -114,7 +114,7 @@ func TestCancelledSwitchover(t *testing.T) {
 			l.Errorf("primary is %s", now)
 		}
 		if err := l.admin.Cancel(l.Context()); !errors.Is(err, ha.ErrRefused) {
-			l.Errorf("cancelled twice: %v", err)
+			l.Errorf("cancelled twice: %v; want ErrRefused", err)
 		}
 	})
 }
@@ -169,12 +169,12 @@ func TestDowntime(t *testing.T) {
 			l.Errorf("downtime = %+v, want its author and reason", m.Downtime)
 		}
 		if _, err := l.admin.Switchover(l.Context(), down); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), "in downtime") {
-			l.Errorf("switchover to it: %v", err)
+			l.Errorf("switchover to it: %v; want ErrRefused and the text \"in downtime\"", err)
 		}
 		l.pass(2 * time.Minute)
 		l.settled(3) // the downtime expired, and the server was started
 		if err := l.admin.EndDowntime(l.Context(), down); !errors.Is(err, ha.ErrRefused) {
-			l.Errorf("ended twice: %v", err)
+			l.Errorf("ended twice: %v; want ErrRefused", err)
 		}
 	})
 }
@@ -285,7 +285,7 @@ func TestApproval(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3, func(c *ha.Config) { c.Settings.Approve = true })
 		if err := l.admin.Approve(l.Context()); !errors.Is(err, ha.ErrRefused) {
-			l.Errorf("approved in advance: %v", err)
+			l.Errorf("approved in advance: %v; want ErrRefused", err)
 		}
 		if _, err := l.admin.Switchover(l.Context(), l.other(old)); err != nil {
 			l.Errorf("a switchover needs no approval: %v", err)
@@ -320,7 +320,7 @@ func TestRemove(t *testing.T) {
 		primary := l.healthy(3)
 		gone := l.other(primary)
 		if err := l.admin.Remove(l.Context(), gone, true); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), "its manager is running") {
-			l.Errorf("removed alive: %v", err)
+			l.Errorf("removed alive: %v; want ErrRefused and the text \"its manager is running\"", err)
 		}
 		l.crash(gone)
 		l.pass(7 * time.Second)
@@ -331,10 +331,10 @@ func TestRemove(t *testing.T) {
 			l.Fatal(err)
 		}
 		if s := l.status(); len(s.Members) != 2 || len(s.Alarms()) != 0 {
-			l.Errorf("%d members, alarms %q", len(s.Members), s.Alarms())
+			l.Errorf("%d members, alarms %q; want len(s.Members) = 2 and len(s.Alarms()) = 0", len(s.Members), s.Alarms())
 		}
 		if err := l.admin.Remove(l.Context(), gone, false); !errors.Is(err, ha.ErrRefused) {
-			l.Errorf("removed twice: %v", err)
+			l.Errorf("removed twice: %v; want ErrRefused", err)
 		}
 		l.start(l.config(gone)) // the removed member starts again
 		l.settled(3)

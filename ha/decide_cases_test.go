@@ -95,7 +95,7 @@ func runCases(t *testing.T, file string) {
 			}
 			for variant := range strings.SplitSeq(given, "|") {
 				if err := runCase(questions[question], expand("start "+base+" "+variant), strings.Fields(want)); err != nil {
-					t.Errorf("%s:%d: %s with %q: %v", file, i+1, question, strings.TrimSpace(variant), err)
+					t.Errorf("%s:%d: %s with %q: %v; want no error", file, i+1, question, strings.TrimSpace(variant), err)
 				}
 			}
 		}

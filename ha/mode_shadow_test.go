@@ -227,7 +227,7 @@ func TestTakeOver(t *testing.T) {
 					l.Fatalf("take-over = %+v, %v; want m1 in term 1", a, err)
 				}
 				if p := l.settled(3); p != "m1" {
-					l.Fatalf("the primary is %s", p)
+					l.Fatalf("the primary is %s; want \"m1\"", p)
 				}
 				l.eventually(10*time.Second, "the durability that was asked for", func() bool {
 					s := l.status()

@@ -109,7 +109,7 @@ func TestRequestIsRecorded(t *testing.T) {
 			l.Errorf("answer = %+v, %v; want the request %s done with a new primary", last, err, first.ID)
 		}
 		if by := l.status().Reign.Actor; by != "anna" {
-			l.Errorf("ordered by %q", by)
+			l.Errorf("ordered by %q; want \"anna\"", by)
 		}
 	})
 }

@@ -22,7 +22,7 @@ func TestEveryHookCallNamesTheNextPrimary(t *testing.T) {
 			return nil
 		})
 		if _, err := l.admin.Switchover(l.Context(), target); err != nil {
-			l.Errorf("switchover to %s: %v", target, err)
+			l.Errorf("switchover to %s: %v; want no error", target, err)
 		}
 	})
 }

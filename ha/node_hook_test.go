@@ -124,7 +124,7 @@ func TestVetoedSwitchover(t *testing.T) {
 		}
 		hook.set(nil)
 		if _, err := l.admin.Switchover(l.Context(), ""); err != nil {
-			l.Errorf("the next one: %v", err)
+			l.Errorf("the next one: %v; want no error", err)
 		}
 	})
 }

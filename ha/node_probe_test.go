@@ -68,7 +68,7 @@ func TestDeadProbeMovesThePrimary(t *testing.T) {
 			l.Errorf("status = %+v, want the dead probe as its problem", s)
 		}
 		if _, err := l.admin.Switchover(l.Context(), old); err == nil || !strings.Contains(err.Error(), "probes has failed") {
-			l.Errorf("switchover to it: %v", err)
+			l.Errorf("switchover to it: %v; want an error with \"probes has failed\"", err)
 		}
 		third := l.other(old, now)
 		v.set(third, ha.ProbeDead)

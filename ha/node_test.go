@@ -287,7 +287,7 @@ func TestCloseHandsOver(t *testing.T) {
 			}
 		}
 		if err := l.nodes[old].Close(l.Context()); err != nil {
-			l.Errorf("second Close: %v", err)
+			l.Errorf("second Close: %v; want no error", err)
 		}
 		select {
 		case <-l.nodes[old].Done():
@@ -414,13 +414,13 @@ func TestPrimaryContext(t *testing.T) {
 		}
 		l.pass(time.Millisecond)
 		if !errors.Is(context.Cause(standby), ha.ErrNotPrimary) {
-			l.Errorf("on a standby: %v", context.Cause(standby))
+			l.Errorf("on a standby: %v; want ErrNotPrimary", context.Cause(standby))
 		}
 		work, cancel := l.nodes[old].PrimaryContext(l.Context())
 		defer cancel()
 		l.pass(time.Minute)
 		if err := work.Err(); err != nil {
-			l.Errorf("on the primary: %v", err)
+			l.Errorf("on the primary: %v; want no error", err)
 		}
 		short, done := l.nodes[old].PrimaryContext(l.Context())
 		done()
@@ -432,7 +432,7 @@ func TestPrimaryContext(t *testing.T) {
 		}
 		<-work.Done()
 		if !errors.Is(context.Cause(work), ha.ErrNotPrimary) {
-			l.Errorf("after the switchover: %v", context.Cause(work))
+			l.Errorf("after the switchover: %v; want ErrNotPrimary", context.Cause(work))
 		}
 		l.settled(3)
 		again, cancel := l.nodes[to].PrimaryContext(l.Context())
@@ -445,7 +445,7 @@ func TestPrimaryContext(t *testing.T) {
 		}
 		<-again.Done() // the context is cancelled a moment later
 		if !errors.Is(context.Cause(again), ha.ErrNotPrimary) {
-			l.Errorf("after Close: %v", context.Cause(again))
+			l.Errorf("after Close: %v; want ErrNotPrimary", context.Cause(again))
 		}
 	})
 }
@@ -486,7 +486,7 @@ func TestWatchDeliversTheLatestStatus(t *testing.T) {
 			l.Error(err)
 		}
 		if s := <-last; s.State != ha.StateStopped {
-			l.Errorf("last word: %+v", s)
+			l.Errorf("last word: %+v; want s.State = StateStopped", s)
 		}
 		if _, ok := <-last; ok {
 			l.Error("watch is open after the node has ended")

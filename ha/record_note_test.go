@@ -135,7 +135,7 @@ func TestNoTakeOverWithoutANote(t *testing.T) {
 		defer cancel()
 		_, err := l.admin.TakeOver(ctx, ha.TakeOverSpec{Manager: "cm"})
 		if err == nil || !strings.Contains(err.Error(), "no space left on device") {
-			l.Errorf("take-over: %v", err)
+			l.Errorf("take-over: %v; want an error with \"no space left on device\"", err)
 		}
 		l.pass(time.Minute)
 		if s := l.status(); s.Term != 0 || l.nodes["m1"].Status().State != ha.StateShadow {

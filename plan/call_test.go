@@ -55,6 +55,6 @@ func TestCallsRunInTheProgram(t *testing.T) {
 		t.Errorf("undo: %v, on: %v", err, on)
 	}
 	if _, err := p.Shell(); !errors.Is(err, plan.ErrNoScript) || !strings.Contains(err.Error(), "switch it on") {
-		t.Errorf("shell script: %v", err)
+		t.Errorf("shell script: %v; want ErrNoScript and the text \"switch it on\"", err)
 	}
 }

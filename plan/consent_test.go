@@ -32,7 +32,7 @@ func TestConsentShowsTheFacts(t *testing.T) {
 	none := plan.Consent{Question: "?", Facts: func(context.Context) (string, error) { return "", plan.ErrNeedless }}
 	silent := plan.Runner{Plan: plan.Plan{Name: "no need", Steps: []plan.Step{{Name: "ask", Do: []plan.Op{none}}}}, Exec: plan.Local{}, Store: new(plan.MemoryStore)}
 	if err := silent.Run(t.Context()); err != nil {
-		t.Errorf("nothing to ask: %v", err)
+		t.Errorf("nothing to ask: %v; want no error", err)
 	}
 	yes, lost = true, "2 MB would be lost"
 	if err := r.Run(t.Context()); err != nil || asked != "2 MB would be lost. go on?" || p.Fingerprint() != fingerprint {
@@ -49,7 +49,7 @@ func TestConsentShowsTheFacts(t *testing.T) {
 		t.Errorf("taken back: %+v: %v", done, err)
 	}
 	if _, err := p.Shell(); !errors.Is(err, plan.ErrNoScript) {
-		t.Errorf("shell script: %v", err)
+		t.Errorf("shell script: %v; want ErrNoScript", err)
 	}
 }
 

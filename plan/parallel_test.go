@@ -92,7 +92,7 @@ func TestFailureAmongConcurrentSteps(t *testing.T) {
 			t.Errorf("the error is %v", err)
 		}
 		if len(h.ran) != 4 {
-			t.Errorf("programs ran on %v", h.ran)
+			t.Errorf("programs ran on %v; want len(h.ran) = 4", h.ran)
 		}
 		h.bad, h.ran = "", nil
 		if err := r.Run(t.Context()); err != nil {

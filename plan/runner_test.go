@@ -98,7 +98,7 @@ func TestUndoRunsInReverseOrder(t *testing.T) {
 		t.Errorf("after undo there is\n%s", got)
 	}
 	if err := r.Run(t.Context()); err != nil {
-		t.Errorf("run after undo: %v", err)
+		t.Errorf("run after undo: %v; want no error", err)
 	}
 }
 
@@ -216,18 +216,18 @@ func TestOneRunAtATime(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !errors.Is(inside, plan.ErrBusy) {
-		t.Errorf("a second run: %v", inside)
+		t.Errorf("a second run: %v; want ErrBusy", inside)
 	}
 	other := p
 	other.Name = "another"
 	if err := runner(other, store).Run(t.Context()); !errors.Is(err, plan.ErrOtherPlan) {
-		t.Errorf("another plan: %v", err)
+		t.Errorf("another plan: %v; want ErrOtherPlan", err)
 	}
 	if err := os.WriteFile(store.Path, []byte("{}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := r.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "no fingerprint") {
-		t.Errorf("damaged progress: %v", err)
+		t.Errorf("damaged progress: %v; want an error with \"no fingerprint\"", err)
 	}
 }
 

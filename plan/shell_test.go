@@ -208,13 +208,13 @@ func TestSSH(t *testing.T) {
 		t.Errorf("result = %+v, %v; want exit status 3 and both outputs", r, err)
 	}
 	if r, err := run("n1", "sh", "-c", "echo no >&2; exit 255"); err != nil || r.Exit != 255 || string(r.Stderr) != "no\n" {
-		t.Errorf("status 255: got %+v, %v", r, err)
+		t.Errorf("status 255: got %+v, %v; want r.Exit = 255, string(r.Stderr) = \"no\\n\" and no error", r, err)
 	}
 	if _, err := run("down", "true"); err == nil || !strings.Contains(err.Error(), "no route") {
-		t.Errorf("no connection: %v", err)
+		t.Errorf("no connection: %v; want an error with \"no route\"", err)
 	}
 	if r, err := run("", "pwd"); err != nil || r.Exit != 0 {
-		t.Errorf("this machine: %+v, %v", r, err)
+		t.Errorf("this machine: %+v, %v; want r.Exit = 0 and no error", r, err)
 	}
 	if _, err := (plan.Local{}).Run(t.Context(), "n1", plan.Command{Args: []string{"true"}}); err == nil {
 		t.Error("a local executor ran something elsewhere")

@@ -50,7 +50,7 @@ func TestEndpointsAreDerivedAsTheToolsDo(t *testing.T) {
 	}
 	for _, port := range []uint16{0, 65531, 65535} {
 		if e, err := replconn.DeriveEndpoint(host(t, "a"), port); err == nil {
-			t.Errorf("port %d gives %+v", port, e)
+			t.Errorf("port %d gives %+v; want an error", port, e)
 		}
 	}
 	endpoint(t, "a", 65530)

@@ -195,7 +195,7 @@ func TestHostsThatAChannelCanCarry(t *testing.T) {
 	for _, s := range []string{"", "[::1]", "10.0.0", "10.0.0.256", "010.0.0.1", "-a", "a b", "a,b", "*", "a..b",
 		"a.", "ä", "fe80::1%", "fe80::1%a=b", "1:2", ".a", "5"} {
 		if h, err := replconn.ParseHost(s); !errors.Is(err, replconn.ErrBadHost) {
-			t.Errorf("ParseHost(%q) = %v, %v", s, h, err)
+			t.Errorf("ParseHost(%q) = %v, %v; want ErrBadHost", s, h, err)
 		}
 	}
 	if a, b := host(t, "fe80::1%eth0"), host(t, "fe80::1%eth7"); !a.SameMachine(b) || a == b || a.SameMachine(host(t, "fe80::2%eth0")) {
@@ -224,11 +224,11 @@ func TestSlotsParseAndPrint(t *testing.T) {
 		}
 	}
 	if n != 16 {
-		t.Errorf("%d slots", n)
+		t.Errorf("%d slots; want 16", n)
 	}
 	for _, s := range []string{"", "replconninfo", "replconninfo0", "replconninfo9", "replconninfo10", "replconninfo1 ", "cross_cluster_replconninfo9", "1"} {
 		if slot, err := replconn.ParseSlot(s); !errors.Is(err, replconn.ErrBadSlot) {
-			t.Errorf("ParseSlot(%q) = %v, %v", s, slot, err)
+			t.Errorf("ParseSlot(%q) = %v, %v; want ErrBadSlot", s, slot, err)
 		}
 	}
 	for _, bad := range []replconn.Slot{0, 17, replconn.Own(0), replconn.Own(9), replconn.CrossCluster(9)} {

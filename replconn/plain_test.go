@@ -134,7 +134,7 @@ func TestExtrasKeepTheirOrder(t *testing.T) {
 	}
 	for k, v := range e.All() {
 		if k != "b" || v != "3" {
-			t.Errorf("first pair is %s=%s", k, v)
+			t.Errorf("first pair is %s=%s; want k = \"b\" and v = \"3\"", k, v)
 		}
 		break
 	}

@@ -106,7 +106,7 @@ func TestLiteBuildReadsSSLMode(t *testing.T) {
 		t.Errorf("sslmode at the end: %s", o)
 	}
 	if o := replconn.ParseServerLite(base + " sslmode=verify-everythin").Outcome; o != replconn.OutcomeRaised {
-		t.Errorf("long sslmode: %s", o)
+		t.Errorf("long sslmode: %s; want OutcomeRaised", o)
 	}
 }
 

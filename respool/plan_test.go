@@ -157,7 +157,7 @@ func TestStandbyClusterIsRebuilt(t *testing.T) {
 		}
 	}
 	if _, err := smallPair("/srv/x").CopyPlan(); !errors.Is(err, respool.ErrInvalid) {
-		t.Errorf("clusters without managers: %v", err)
+		t.Errorf("clusters without managers: %v; want ErrInvalid", err)
 	}
 }
 
@@ -173,7 +173,7 @@ func TestServersWaitForTheAgent(t *testing.T) {
 	r := runner(p, w, new(plan.MemoryStore))
 	err = r.Run(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "dssserver of dn0") || !strings.Contains(err.Error(), "CM's agent") {
-		t.Errorf("without an agent: %v", err)
+		t.Errorf("without an agent: %v; want an error, the text \"dssserver of dn0\" and the text \"CM's agent\"", err)
 	}
 	w.files.write(c.Manager.Socket, "")
 	if err := r.Run(t.Context()); err != nil {

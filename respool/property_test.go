@@ -112,7 +112,7 @@ func TestGeneratedFilesHaveNoFinding(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 		if err := p.Check(); err != nil {
-			t.Errorf("seed %d: %v", seed, err)
+			t.Errorf("seed %d: %v; want no error", seed, err)
 		}
 		text, err := json.Marshal(c)
 		var back respool.Cluster

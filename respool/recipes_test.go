@@ -238,7 +238,7 @@ func TestMendPreservesOtherLines(t *testing.T) {
 		}
 		for _, f := range respool.Lint(once).Errors() {
 			if !strings.Contains(f.Reason, "the password has fewer than 8 characters") { // only the operator can choose a new password
-				t.Errorf("left: %s", f)
+				t.Errorf("left: %s; want the text \"the password has fewer than 8 characters\"", f)
 			}
 		}
 	}

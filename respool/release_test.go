@@ -55,7 +55,7 @@ func TestPlansOfAllReleases(t *testing.T) {
 					w.files.write(pair.Shared.Path, "")
 				}
 				if err := runner(p, w, new(plan.MemoryStore)).Run(t.Context()); err != nil {
-					t.Errorf("%s of %s: %v", name, r, err)
+					t.Errorf("%s of %s: %v; want no error", name, r, err)
 				}
 			})
 		}

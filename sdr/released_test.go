@@ -64,7 +64,7 @@ func TestFingerprintsMatchTheRelease(t *testing.T) {
 			}
 		}
 		if text := strings.Join(got, " "); text != c.want {
-			t.Errorf("%s: got %q", c.name, text)
+			t.Errorf("%s: got %q; want %v", c.name, text, c.want)
 		}
 	}
 }

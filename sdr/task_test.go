@@ -103,7 +103,7 @@ func TestKilledTasksResume(t *testing.T) {
 					break
 				}
 				if !errors.Is(err, errKilled) {
-					t.Fatalf("killed at %d: %v", at, err)
+					t.Fatalf("killed at %d: %v; want errKilled", at, err)
 				}
 				if err := j.runner(t, &process{world: w}).Run(t.Context()); err != nil {
 					t.Fatalf("killed at %d, and went on: %v\n%s", at, err, w.now())
@@ -247,7 +247,7 @@ func TestOneTaskAtATime(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := j.runner(t, &process{world: w}).Run(t.Context()); !errors.Is(err, plan.ErrBusy) {
-		t.Errorf("a second program: %v", err)
+		t.Errorf("a second program: %v; want ErrBusy", err)
 	}
 	if err := unlock(); err != nil {
 		t.Fatal(err)
@@ -261,7 +261,7 @@ func TestOneTaskAtATime(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := stop.Runner().Run(t.Context()); !errors.Is(err, plan.ErrOtherPlan) {
-		t.Errorf("another task: %v", err)
+		t.Errorf("another task: %v; want ErrOtherPlan", err)
 	}
 	rest, err := sdr.Unfinished(t.Context(), s, n)
 	if err != nil || rest == nil || !strings.HasPrefix(rest.Plan.Name, "switchover from north") {

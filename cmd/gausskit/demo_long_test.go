@@ -67,7 +67,7 @@ func TestDemo(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := os.Stat(export[1]); err == nil {
-		t.Errorf("%s still exists", export[1])
+		t.Errorf("%s still exists; want an error", export[1])
 	}
 	files, _ := filepath.Glob("/proc/[0-9]*/fd/2") // the pattern is valid
 	for _, file := range files {

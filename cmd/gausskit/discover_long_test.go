@@ -45,7 +45,7 @@ func TestDiscover(t *testing.T) {
 	runDiscover(t, exitDone, "</svg>", s1.Address, "-o", "svg")
 	var s topology.Snapshot
 	if err := json.Unmarshal([]byte(runDiscover(t, exitDone, `"problems": []`, s1.Address, "-o", "json")), &s); err != nil || s.Kind != topology.PostgreSQL {
-		t.Errorf("kind %q: %v", s.Kind, err)
+		t.Errorf("kind %q: %v; want s.Kind = PostgreSQL and no error", s.Kind, err)
 	}
 
 	// This service sends data before the client does, like an SSH server.

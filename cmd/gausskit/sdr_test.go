@@ -120,7 +120,7 @@ func TestSDRCommandsRunTheLifecycleOfAPair(t *testing.T) {
 	}
 	a = l.sdr("", "query -o json"+toSouth)
 	if err := json.Unmarshal([]byte(a.out), &parsed); err != nil || parsed.Primary != "north" || parsed.Stat != "archive" {
-		t.Errorf("as JSON: %+v, %v", parsed, err)
+		t.Errorf("as JSON: %+v, %v; want parsed.Primary = \"north\", parsed.Stat = \"archive\" and no error", parsed, err)
 	}
 
 	a = l.sdr("", "token")

@@ -91,7 +91,7 @@ func TestWatchMarksStaleData(t *testing.T) {
 		t.Errorf("screen without the store lacks the warning or the last known primary:\n%s", shown)
 	}
 	if n := len(view.events); n != 3 { // two events for alarms and one for the store
-		t.Errorf("%d events: %v", n, view.events)
+		t.Errorf("%d events: %v; want 3", n, view.events)
 	}
 	if err := p.learn(&view, ha.KeysOf("orders"), dcs.Update{Snapshot: records}); err != nil || view.problem != nil {
 		t.Errorf("learn after the store returned = %v with problem %v, want neither", err, view.problem)

@@ -114,7 +114,7 @@ func testRefusals(t *testing.T, members []*member) {
 		"bad value": members[0].Set(dcf.Settings{"dcf_election_timeout": "3s"}),
 	} {
 		if err == nil {
-			t.Errorf("%s: no error", name)
+			t.Errorf("%s: no error; want an error", name)
 		}
 	}
 }

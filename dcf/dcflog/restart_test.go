@@ -101,7 +101,7 @@ func TestCloseUnblocksAndFailsCalls(t *testing.T) {
 		}
 	}
 	if err := m.Close(); err != nil || m.Version() != "" {
-		t.Errorf("closed again: %v, version %q", err, m.Version())
+		t.Errorf("closed again: %v, version %q; want m.Version() = \"\" and no error", err, m.Version())
 	}
 }
 

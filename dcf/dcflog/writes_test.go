@@ -73,7 +73,7 @@ func TestAbandonedWritesCompleteOnlyOnce(t *testing.T) {
 	ws.Forget(a)
 	for _, w := range []*dcflog.Write{a, b} {
 		if what, _ := w.Outcome(); what != "" || ws.Left() != 0 {
-			t.Errorf("%q, %d left", what, ws.Left())
+			t.Errorf("%q, %d left; want what = \"\" and ws.Left() = 0", what, ws.Left())
 		}
 	}
 }

@@ -90,7 +90,7 @@ func TestMemory(t *testing.T) {
 	} {
 		got, err := lib.Memory(x.sizing)
 		if err != nil {
-			t.Errorf("%s: Memory: %v", x.name, err)
+			t.Errorf("%s: Memory: %v; want no error", x.name, err)
 		} else if got != x.want && lib.Version() == 179 {
 			t.Errorf("%s: %d, want %d", x.name, got, x.want)
 		}

@@ -77,10 +77,10 @@ func TestFileSystem(t *testing.T) {
 			t.Error("the link leads to something else")
 		}
 		if target := must[string](t)(fs.ReadLink(c.FS(), name+"/link")); target != "base/1" {
-			t.Errorf("link to %s", target)
+			t.Errorf("link to %s; want \"base/1\"", target)
 		}
 		if _, err := fs.ReadDir(c.FS(), name+"/long"); !errors.Is(err, dss.ErrWrongType) {
-			t.Errorf("list a file: %v", err)
+			t.Errorf("list a file: %v; want ErrWrongType", err)
 		}
 	})
 }
@@ -141,7 +141,7 @@ func TestReadWriteSeek(t *testing.T) {
 		}
 		for _, whence := range []int{io.SeekStart, 9} {
 			if _, err := f.Seek(-1, whence); !errors.Is(err, fs.ErrInvalid) {
-				t.Errorf("seek -1 from %d: %v", whence, err)
+				t.Errorf("seek -1 from %d: %v; want ErrInvalid", whence, err)
 			}
 		}
 		check(t, f.Allocate(ctx, 0, 20<<20))
@@ -198,11 +198,11 @@ func TestInvalidCallsDoNotReachTheLibrary(t *testing.T) {
 			}
 		}
 		if _, err := f.ReadAt(buf, 9<<40); err != io.EOF {
-			t.Errorf("read at 9 TiB: %v", err)
+			t.Errorf("read at 9 TiB: %v; want EOF", err)
 		}
 		check(t, c.Remove(ctx, dir+"/link"))
 		if _, err := c.Stat(ctx, dir+"/f"); err != nil {
-			t.Errorf("removing a link: %v", err)
+			t.Errorf("removing a link: %v; want no error", err)
 		}
 	})
 }
@@ -245,7 +245,7 @@ func TestErrorsAreTyped(t *testing.T) {
 		check(t, f.Close())
 		for _, err := range []error{f.Close(), second(f.Stat()), second(f.ReadAt(make([]byte, 1), 0))} {
 			if !errors.Is(err, fs.ErrClosed) {
-				t.Errorf("a closed file: %v", err)
+				t.Errorf("a closed file: %v; want ErrClosed", err)
 			}
 		}
 	})
@@ -296,7 +296,7 @@ func TestInstanceStatusAndSettings(t *testing.T) {
 		before := must[string](t)(c.Config(ctx, "_log_level"))
 		check(t, c.SetConfig(ctx, "_LOG_LEVEL", "7", dss.ScopeMemory))
 		if v := must[string](t)(c.Config(ctx, "_LOG_LEVEL")); v != "7" {
-			t.Errorf("_LOG_LEVEL is %q", v)
+			t.Errorf("_LOG_LEVEL is %q; want \"7\"", v)
 		}
 		check(t, c.SetConfig(ctx, "_LOG_LEVEL", before, dss.ScopeMemory))
 		check(t, c.SetLogLevel(ctx, 0))

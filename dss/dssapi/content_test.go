@@ -157,10 +157,10 @@ func TestCopiesAreAsLongAsTheirSource(t *testing.T) {
 			check(t, f.Close())
 		}
 		if err := c.Copy(ctx, dir+"/1", dir+"/copy1"); !errors.Is(err, fs.ErrExist) {
-			t.Errorf("a copy that exists: %v", err)
+			t.Errorf("a copy that exists: %v; want ErrExist", err)
 		}
 		if err := c.Copy(ctx, dir+"/none", dir+"/x"); !errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("a copy of nothing: %v", err)
+			t.Errorf("a copy of nothing: %v; want ErrNotExist", err)
 		}
 	})
 }
@@ -184,7 +184,7 @@ func TestFirstWritesDoNotWait(t *testing.T) {
 				return
 			}
 			if _, err := f.WriteAt(random(600), 0); err != nil {
-				t.Errorf("after %v: %v", time.Since(begin), err)
+				t.Errorf("after %v: %v; want no error", time.Since(begin), err)
 			}
 			if err := f.Close(); err != nil {
 				t.Error(err)

@@ -161,7 +161,7 @@ func TestOpenFilesAreReopened(t *testing.T) {
 	server.Kill()
 	check(t, server.Restart())
 	if _, err := b.ReadAt(p, 0); !errors.Is(err, dss.ErrReplaced) {
-		t.Errorf("another file: %v", err)
+		t.Errorf("another file: %v; want ErrReplaced", err)
 	}
 }
 
@@ -349,7 +349,7 @@ func TestCloseLeaksNothing(t *testing.T) {
 				check(t, c.Close())
 				check(t, c.Close()) // a second Close has no effect
 				if _, err := c.Status(t.Context()); !errors.Is(err, fs.ErrClosed) {
-					t.Errorf("after Close: %v", err)
+					t.Errorf("after Close: %v; want ErrClosed", err)
 				}
 			}
 			round() // warm up: one-time allocations are not leaks

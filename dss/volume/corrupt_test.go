@@ -88,7 +88,7 @@ func TestEveryFlippedStructureIsFound(t *testing.T) {
 					}
 				}
 				if found != 1 {
-					t.Errorf("found %d times: %v", found, list)
+					t.Errorf("found %d times: %v; want 1", found, list)
 				}
 			})
 		}
@@ -131,7 +131,7 @@ func TestBackupIsUsed(t *testing.T) {
 			if err != nil || len(g.Findings()) != 1 || g.Findings()[0].Severity != Fault {
 				t.Errorf("Open with both copies of the %s damaged = %v, want success with one fault", s.name, err)
 			} else if _, err := g.Redo(); !errors.Is(err, ErrCorrupt) {
-				t.Errorf("Redo: %v", err)
+				t.Errorf("Redo: %v; want ErrCorrupt", err)
 			}
 			continue
 		}

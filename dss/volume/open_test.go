@@ -52,7 +52,7 @@ func TestOpenFiles(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := fs.ReadFile(g.FS(), "deepest"); !errors.Is(err, os.ErrClosed) {
-		t.Errorf("after Close: %v", err)
+		t.Errorf("after Close: %v; want ErrClosed", err)
 	}
 	for _, bad := range []string{filepath.Join(dir, "none"), dir, os.DevNull} {
 		if _, err := OpenFiles(paths[0], bad); err == nil || !strings.Contains(err.Error(), bad) {
@@ -62,7 +62,7 @@ func TestOpenFiles(t *testing.T) {
 	empty := filepath.Join(dir, "empty")
 	newMemory(0).save(t, empty)
 	if _, err := OpenFiles(empty); !errors.Is(err, ErrCorrupt) {
-		t.Errorf("empty file: %v", err)
+		t.Errorf("empty file: %v; want ErrCorrupt", err)
 	}
 }
 

@@ -186,7 +186,7 @@ func TestLargeFileHasTwoLevels(t *testing.T) {
 	for off, want := range at {
 		p := make([]byte, len(want))
 		if _, err := f.(io.ReaderAt).ReadAt(p, off); err != nil || string(p) != want {
-			t.Errorf("at %d: %q, %v", off, p, err)
+			t.Errorf("at %d: %q, %v; want string(p) = %v and no error", off, p, err, want)
 		}
 	}
 	if end, err := f.(io.Seeker).Seek(0, io.SeekEnd); end != size || err != nil {

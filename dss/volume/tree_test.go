@@ -35,7 +35,7 @@ func TestBrokenListIsReadFromBothEnds(t *testing.T) {
 	g := img.open(t)
 	got, err := names(g.FS(), ".")
 	if want := []string{"f0", "f1", "f2", "f3", "f5", "f6", "f7", "f8"}; !slices.Equal(got, want) {
-		t.Errorf("names %v", got)
+		t.Errorf("names %v; want %v", got, want)
 	}
 	if !blames(err, vol, off, "file table block", "checksum") {
 		t.Error(err)
@@ -109,10 +109,10 @@ func TestSymbolicLinksAreResolved(t *testing.T) {
 		}
 	}
 	if _, err := fsys.ReadLink("strange"); !errors.Is(err, ErrCorrupt) {
-		t.Errorf("strange: %v", err)
+		t.Errorf("strange: %v; want ErrCorrupt", err)
 	}
 	if _, err := fsys.ReadLink("d"); !errors.Is(err, fs.ErrInvalid) {
-		t.Errorf("ReadLink of a directory: %v", err)
+		t.Errorf("ReadLink of a directory: %v; want ErrInvalid", err)
 	}
 	for _, name := range []string{"file", "d/up/f", "top/up/up/root/d/f"} {
 		if b, err := fs.ReadFile(fsys, name); err != nil || string(b) != "found" {
@@ -126,7 +126,7 @@ func TestSymbolicLinksAreResolved(t *testing.T) {
 	}
 	slices.Sort(got)
 	if want := []string{"fault +data/strange", "warning +data/d/self", "warning +data/dangling", "warning +data/parent"}; !slices.Equal(got, want) {
-		t.Errorf("found %q", got)
+		t.Errorf("found %q; want %v", got, want)
 	}
 }
 
@@ -243,7 +243,7 @@ func TestFileAfterClose(t *testing.T) {
 		}
 	}
 	if n, err := f.Read(make([]byte, 1)); n != 0 || err != io.EOF {
-		t.Errorf("behind the end: %d, %v", n, err)
+		t.Errorf("behind the end: %d, %v; want n = 0 and err = EOF", n, err)
 	}
 	if _, err := at.ReadAt(make([]byte, 1), -1); !errors.Is(err, fs.ErrInvalid) {
 		t.Error(err)
@@ -358,14 +358,14 @@ func TestOpenNode(t *testing.T) {
 		}
 		for _, err := range g.Entries(n) {
 			if !errors.Is(err, ErrCorrupt) {
-				t.Errorf("entries of a file: %v", err)
+				t.Errorf("entries of a file: %v; want ErrCorrupt", err)
 			}
 		}
 	}
 	want := []string{"directory .recycle false", "file empty false", "file one false", "directory pg_xlog false", "directory base false",
 		"link current false", "link deepest false", "link twice false", "file open true", "file open false", "file tracked false"}
 	if !slices.Equal(got, want) {
-		t.Errorf("entries %q", got)
+		t.Errorf("entries %q; want %v", got, want)
 	}
 }
 

@@ -20,6 +20,6 @@ func TestPoolWaitsOutADeadPrimary(t *testing.T) {
 	l.standby.SQL("SELECT pg_promote()")
 	l.managers[1].Set(2, "s")
 	if err := <-done; name != "s" {
-		t.Errorf("reached %q: %v", name, err)
+		t.Errorf("reached %q: %v; want \"s\"", name, err)
 	}
 }

@@ -221,7 +221,7 @@ func TestUnknownOutcomeIsResolvedLater(t *testing.T) {
 	}
 	for _, token := range []string{"", unknown.Token[:30], unknown.Token + "0" /* another table */, "2001" + unknown.Token[4:]} {
 		if _, err := db.Resolve(t.Context(), token); err == nil {
-			t.Errorf("token %q was resolved", token)
+			t.Errorf("token %q was resolved; want an error", token)
 		}
 	}
 }

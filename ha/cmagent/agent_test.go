@@ -92,7 +92,7 @@ func (h *host) start(ids ...uint32) {
 	h.stop = func() {
 		cancel()
 		if err := <-done; err != nil {
-			h.t.Errorf("Serve: %v", err)
+			h.t.Errorf("Serve: %v; want no error", err)
 		}
 		h.stop = func() {}
 	}
@@ -374,7 +374,7 @@ func TestInvalidClientsAreRejected(t *testing.T) {
 		all = append(all, h.dialSoon()) // rejected clients may still occupy slots
 	}
 	if _, err := dial(h.path, cmagent.ResourceDMS, 6001, 0); !errors.Is(err, errClosed) {
-		t.Errorf("client %d: %v", len(all)+1, err)
+		t.Errorf("client %d: %v; want errClosed", len(all)+1, err)
 	}
 	strange := h.dialAfter(all[0])
 	if err := strange.send(999, nil); err != nil {
@@ -413,7 +413,7 @@ func TestOneAgentPerSocket(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	cfg := cmagent.Config{Path: h.path, Instances: []cmagent.Local{{Group: h.group, ID: 6001}}}
 	if _, err := cmagent.Listen(cfg); !errors.Is(err, cmagent.ErrInUse) {
-		t.Errorf("Listen: %v", err)
+		t.Errorf("Listen: %v; want ErrInUse", err)
 	}
 	if err := os.Remove(h.path + ".lock"); err != nil { // the real CM agent creates no such lock file
 		t.Fatal(err)

@@ -157,7 +157,7 @@ func TestInvalidRecordsAreRejected(t *testing.T) {
 			t.Errorf("%s: %v, want %q and the record's name", record, err, want)
 		}
 		if code, err := g.Lock(t.Context(), "a", 1); code != cmagent.CodeTimeout || err == nil {
-			t.Errorf("%s: Lock: %v, %v", record, code, err)
+			t.Errorf("%s: Lock: %v, %v; want code = CodeTimeout and an error", record, code, err)
 		}
 	}
 }
@@ -183,11 +183,11 @@ func TestGroupLimitsAreEnforced(t *testing.T) {
 			t.Errorf("NewGroup accepts the invalid resource %q", name)
 		}
 		if code, _ := g.Lock(t.Context(), name, 3); code != cmagent.CodeCannot {
-			t.Errorf("lock %q: %v", name, code)
+			t.Errorf("lock %q: %v; want CodeCannot", name, code)
 		}
 	}
 	if code, _ := g.Lock(t.Context(), strings.Repeat("x", 31), 3); code != cmagent.CodeDone {
-		t.Errorf("the longest name: %v", code)
+		t.Errorf("the longest name: %v; want CodeDone", code)
 	}
 }
 

@@ -257,7 +257,7 @@ func TestAgentsNeverShowTwoPrimaries(t *testing.T) {
 			end, stop := context.WithTimeout(context.Background(), time.Minute)
 			defer stop()
 			if err := node.Close(end); err != nil {
-				t.Errorf("close %s: %v", name, err)
+				t.Errorf("close %s: %v; want no error", name, err)
 			}
 			cancel()
 			if err := <-served; err != nil {

@@ -30,7 +30,7 @@ func simFile(t *testing.T, text string) cmagent.SimFile {
 func TestFailoverThroughTheSimulationFile(t *testing.T) {
 	f := simFile(t, "# of the tests\nREFORMER_ID = 0\nBITMAP_ONLINE=3\n")
 	if err := f.Lead(1); err == nil || !strings.Contains(err.Error(), "instance 0 is the leader") {
-		t.Errorf("a second leader: %v", err)
+		t.Errorf("a second leader: %v; want an error with \"instance 0 is the leader\"", err)
 	}
 	if err := f.Leave(0); err != nil {
 		t.Fatal(err)

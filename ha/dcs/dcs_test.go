@@ -47,7 +47,7 @@ func TestValidateAcceptsValidTransactions(t *testing.T) {
 		{If: []dcs.Cond{{Key: "a", Modified: 1}}, Then: []dcs.Op{{Key: "a", Delete: true}, {Key: "b", Lease: 1}}},
 	} {
 		if err := txn.Validate(); err != nil {
-			t.Errorf("Validate rejects %+v: %v", txn, err)
+			t.Errorf("Validate rejects %+v: %v; want no error", txn, err)
 		}
 	}
 }

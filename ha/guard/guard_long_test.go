@@ -96,7 +96,7 @@ func TestAbandonedServerIsKilledInTime(t *testing.T) {
 		t.Errorf("ended after %v", took)
 	}
 	if err := g.Feed(t.Context()); !errors.Is(err, guard.ErrFired) {
-		t.Errorf("fed too late: %v", err)
+		t.Errorf("fed too late: %v; want ErrFired", err)
 	}
 	log, err := os.ReadFile(s.dir + ".run/guard.log")
 	if err != nil || !strings.Contains(string(log), "killing the server in "+s.dir) {
@@ -153,7 +153,7 @@ func TestDelayedGuardStillStopsTheServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := <-fed; !errors.Is(err, guard.ErrFired) {
-		t.Errorf("the manager learns %v", err)
+		t.Errorf("the manager learns %v; want ErrFired", err)
 	}
 	s.ends(t)
 }

@@ -126,7 +126,7 @@ func TestLateCallsDoNothing(t *testing.T) {
 	late, cancel := context.WithDeadline(t.Context(), time.Now().Add(-time.Millisecond))
 	defer cancel()
 	if _, err := g.Arm(late, span); !errors.Is(err, guard.ErrLate) {
-		t.Errorf("armed too late: %v", err)
+		t.Errorf("armed too late: %v; want ErrLate", err)
 	}
 	if err := g.Disarm(t.Context()); err != nil {
 		t.Errorf("disarm what was never armed: %v", err)

@@ -31,7 +31,7 @@ func restarted(t *testing.T, o hatest.Options, commands ...string) (*hatest.Clus
 		}
 	}
 	if err := c.Broken(); err != nil {
-		t.Errorf("a rule was broken: %v", err)
+		t.Errorf("a rule was broken: %v; want no error", err)
 	}
 	t.Cleanup(func() {
 		if t.Failed() {

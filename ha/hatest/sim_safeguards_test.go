@@ -55,7 +55,7 @@ func TestWatchdogThatMayBeDisarmed(t *testing.T) {
 				}
 			}
 			if err := c.Broken(); err != nil {
-				t.Errorf("%s, seed %d broke a rule: %v", how, seed, err)
+				t.Errorf("%s, seed %d broke a rule: %v; want no error", how, seed, err)
 			}
 			if c.Term() < 3 {
 				t.Errorf("%s, seed %d: term %d: no switchover back", how, seed, c.Term())
@@ -78,7 +78,7 @@ func TestSafeguardsThatFail(t *testing.T) {
 				}
 			}
 			if err := c.Broken(); err != nil {
-				t.Errorf("%s %s broke a rule: %v", kind, how, err)
+				t.Errorf("%s %s broke a rule: %v; want no error", kind, how, err)
 			}
 			if c.Primary() == "" {
 				t.Errorf("%s %s: the cluster has no primary, want one", kind, how)

@@ -52,7 +52,7 @@ func TestNewPrimaryTakesWritesSoon(t *testing.T) {
 			}
 		}
 		if err := c.Broken(); err != nil {
-			t.Errorf("seed %d broke a rule: %v", seed, err)
+			t.Errorf("seed %d broke a rule: %v; want no error", seed, err)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestWritesStayWithoutStoreAndStandby(t *testing.T) {
 			t.Errorf("seed %d: no member queried another server, so the test proves nothing", seed)
 		}
 		if err := c.Broken(); err != nil {
-			t.Errorf("seed %d broke a rule: %v", seed, err)
+			t.Errorf("seed %d broke a rule: %v; want no error", seed, err)
 		}
 	}
 }

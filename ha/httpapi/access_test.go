@@ -151,13 +151,13 @@ func TestRequestRateLimit(t *testing.T) {
 			}
 		}
 		if refused != 200 {
-			l.Errorf("%d of 400 refused", refused)
+			l.Errorf("%d of 400 refused; want 200", refused)
 		}
 		if got := l.ask("m1", operatorToken, http.MethodGet, "/api/v1/member", "", nil); got != http.StatusOK {
-			l.Errorf("another client gets %d", got)
+			l.Errorf("another client gets %d; want StatusOK", got)
 		}
 		if got := l.ask("m1", "", http.MethodGet, "/primary", "", nil); got != http.StatusOK {
-			l.Errorf("a load balancer gets %d", got)
+			l.Errorf("a load balancer gets %d; want StatusOK", got)
 		}
 	})
 }

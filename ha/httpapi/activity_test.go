@@ -43,7 +43,7 @@ func TestActivityIsKeptForLaterVisitors(t *testing.T) {
 		}
 		for _, window := range []string{"2h", "-10m", "soon"} {
 			if code := l.ask(old, "", http.MethodGet, path+window, "", nil); code != http.StatusBadRequest {
-				l.Errorf("window %s: status %d", window, code)
+				l.Errorf("window %s: status %d; want StatusBadRequest", window, code)
 			}
 		}
 	})

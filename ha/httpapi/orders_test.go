@@ -39,10 +39,10 @@ func TestSwitchoverByHTTP(t *testing.T) {
 		}
 		var stale httpapi.Error
 		if got := l.ask(old, operatorToken, http.MethodPost, orders+"/orders", order+fmt.Sprintf(`, "state": %q}`, plan.State), &stale); got != http.StatusConflict || stale.Code != httpapi.CodeStale {
-			l.Errorf("an old plan: %d, %+v", got, stale)
+			l.Errorf("an old plan: %d, %+v; want StatusConflict and stale.Code = CodeStale", got, stale)
 		}
 		if r := l.status().Reign; r.Actor != "anna" || r.Why != "new kernel" {
-			l.Errorf("the record says %+v", r)
+			l.Errorf("the record says %+v; want r.Actor = \"anna\" and r.Why = \"new kernel\"", r)
 		}
 		for _, line := range []string{"operation requested", "operation completed"} {
 			entries := l.log.FilterMessage(line).All()
@@ -104,10 +104,10 @@ func TestSettingsByHTTP(t *testing.T) {
 			l.Errorf("dry run of ttl 8s = %d, %q; want 200 and the changes of TTL and of the four settings derived from it", got, plan.Steps)
 		}
 		if got := change("?reason=slow+network", `{"ttl": "8s", "durability": {"spread": true}}`, nil); got != http.StatusOK {
-			l.Errorf("status %d", got)
+			l.Errorf("status %d; want StatusOK", got)
 		}
 		if got := change("", `{"ttl": null, "maxLag": "1 MiB"}`, nil); got != http.StatusOK {
-			l.Errorf("status %d", got)
+			l.Errorf("status %d; want StatusOK", got)
 		}
 		var s httpapi.SettingsAnswer
 		l.ask(m, readerToken, http.MethodGet, orders+"/settings", "", &s)

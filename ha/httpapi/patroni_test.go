@@ -37,7 +37,7 @@ func TestPatroniRoutes(t *testing.T) {
 		}
 		for _, path := range []string{"/patroni", "/cluster", "/history"} {
 			if status := l.ask(old, "", http.MethodGet, path, "", &result); status != http.StatusUnauthorized {
-				l.Errorf("%s without a token: status %d", path, status)
+				l.Errorf("%s without a token: status %d; want StatusUnauthorized", path, status)
 			}
 		}
 	})

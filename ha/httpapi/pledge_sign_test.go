@@ -90,7 +90,7 @@ func TestPledgesAreSignedBothWays(t *testing.T) {
 		again, answer := w.request.Clone(t.Context()), httptest.NewRecorder()
 		again.Body = io.NopCloser(bytes.NewReader(w.body))
 		if api.ServeHTTP(answer, again); answer.Code != http.StatusUnauthorized {
-			t.Errorf("a repeated request: %d %s", answer.Code, answer.Body)
+			t.Errorf("a repeated request: %d %s; want StatusUnauthorized", answer.Code, answer.Body)
 		}
 	})
 	for name, change := range map[string]func(*httptest.ResponseRecorder) *httptest.ResponseRecorder{

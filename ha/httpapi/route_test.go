@@ -29,7 +29,7 @@ func TestRouteWaitsForAChange(t *testing.T) {
 		primary := l.status().Primary
 		version := l.route(primary, "").Header().Get("ETag")
 		if w := l.route(primary, version); w.Code != http.StatusNotModified {
-			l.Fatalf("without a change: status %d", w.Code)
+			l.Fatalf("without a change: status %d; want StatusNotModified", w.Code)
 		}
 		answers := make(chan *httptest.ResponseRecorder, limit+1)
 		for range limit + 1 {

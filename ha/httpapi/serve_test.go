@@ -131,7 +131,7 @@ func TestReplacedHandlerKeepsConnections(t *testing.T) {
 		return answer.StatusCode
 	}
 	if got := ask(operatorToken); got != http.StatusOK {
-		t.Fatalf("status %d", got)
+		t.Fatalf("status %d; want StatusOK", got)
 	}
 	for _, token := range []httpapi.Secret{"the-second-token", "the-third-token-"} {
 		stream := s.events(t)
@@ -235,11 +235,11 @@ func TestListenerLimit(t *testing.T) {
 	}
 	for i := range httpapi.MaxListeners {
 		if got := open(ctx); got != http.StatusOK {
-			t.Fatalf("stream %d: %d", i, got)
+			t.Fatalf("stream %d: %d; want StatusOK", i, got)
 		}
 	}
 	if got := open(t.Context()); got != http.StatusTooManyRequests {
-		t.Errorf("one more gets %d", got)
+		t.Errorf("one more gets %d; want StatusTooManyRequests", got)
 	}
 	leave()
 	for open(t.Context()) != http.StatusOK {
@@ -278,7 +278,7 @@ func TestConnectionLimit(t *testing.T) {
 		if err == nil {
 			answer.Body.Close()
 			if answer.StatusCode != http.StatusOK {
-				t.Errorf("status %d", answer.StatusCode)
+				t.Errorf("status %d; want StatusOK", answer.StatusCode)
 			}
 			return
 		}

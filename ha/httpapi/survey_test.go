@@ -87,7 +87,7 @@ func TestOverviewListsAllClusters(t *testing.T) {
 		all = overview(t, api)
 	}
 	if len(all.Clusters) != 31 || all.Problem != "" {
-		t.Fatalf("%d clusters, %s", len(all.Clusters), all.Problem)
+		t.Fatalf("%d clusters, %s; want len(all.Clusters) = 31 and all.Problem = \"\"", len(all.Clusters), all.Problem)
 	}
 	if b := all.Clusters[0]; b.Cluster != "broken" || !strings.Contains(b.Problem, "broken/state/reign") {
 		t.Errorf("first cluster = %+v, want \"broken\" with a problem that names its damaged key", b)

@@ -64,7 +64,7 @@ func TestAdoptionWaitsUntilItIsSafe(t *testing.T) {
 			stopped, stop := context.WithCancel(t.Context())
 			stop()
 			if err := a.await(stopped); !errors.Is(err, errNotAdopted) {
-				t.Errorf("after a signal: %v", err)
+				t.Errorf("after a signal: %v; want errNotAdopted", err)
 			}
 		})
 	}
@@ -76,10 +76,10 @@ func TestCascadeStandbyWaitsForItsParent(t *testing.T) {
 	seen := &ha.Observation{Role: ha.RoleCascade, Streaming: true}
 	st := &ha.ClusterStatus{Term: 1, Primary: "m1", Members: []ha.MemberReport{{Name: "m1", Alive: true}, {Name: "m2", Alive: true}}}
 	if why := a.upstreamBlocker(seen, st); !strings.Contains(why, "start that standby's manager") {
-		t.Errorf("before a standby streams: %q", why)
+		t.Errorf("before a standby streams: %q; want the text \"start that standby's manager\"", why)
 	}
 	st.Members[1].Status.Streaming, st.Members[1].Status.Upstream = true, "m1"
 	if why := a.upstreamBlocker(seen, st); why != "" {
-		t.Errorf("with a parent: %q", why)
+		t.Errorf("with a parent: %q; want \"\"", why)
 	}
 }

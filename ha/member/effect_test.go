@@ -63,7 +63,7 @@ http: {tags: {Region: EU}}
 `))
 	testkit.Must(t, err)
 	if want := map[string]string{"log_line_prefix": "%m [%p] ", "wal_level": "replica", "app.prompt": " > "}; !reflect.DeepEqual(c.Server.Parameters, want) {
-		t.Errorf("parameters %q", c.Server.Parameters)
+		t.Errorf("parameters %q; want %v", c.Server.Parameters, want)
 	}
 	if c.DataDir != "/data" || !slices.Equal(c.Hooks.Changed.Run, []string{"/bin/echo", " now "}) {
 		t.Errorf("dataDir %q, hook %q", c.DataDir, c.Hooks.Changed.Run)
@@ -108,7 +108,7 @@ func TestReloadReportsRenewedFiles(t *testing.T) {
 	testkit.Must(t, reload(nil, nil))
 	testkit.Must(t, os.WriteFile(cfg.Store.TLS.CA, []byte("-----BEGIN CERT"), 0o600))
 	if err := reload(nil, nil); err == nil || !strings.Contains(err.Error(), "store.tls.ca: cannot use the new file") {
-		t.Errorf("a truncated authority: %v", err)
+		t.Errorf("a truncated authority: %v; want an error with \"store.tls.ca: cannot use the new file\"", err)
 	}
 }
 

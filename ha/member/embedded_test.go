@@ -53,7 +53,7 @@ func TestEmbeddedStoreInTheFile(t *testing.T) {
 			node, err := cfg.EmbeddedConfig()
 			got = fmt.Sprint(node.Peers, " ", node.Dir, " ", err)
 		} else if !errors.Is(err, member.ErrConfig) {
-			t.Errorf("%s: %v is no ErrConfig", store, err)
+			t.Errorf("%s: %v is no ErrConfig; want ErrConfig", store, err)
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%s: want %q:\n%s", store, want, got)

@@ -103,7 +103,7 @@ func TestDottedNameNeedsCurrentManagers(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := checkDottedName(t.Context(), &Config{Cluster: "orders", Name: "db.example"}, store); !errors.Is(err, want) {
-			t.Errorf("next to %s: %v", status, err)
+			t.Errorf("next to %s: %v; want %v", status, err, want)
 		}
 	}
 }

@@ -134,7 +134,7 @@ func TestPipesWithAWriterAreRead(t *testing.T) {
 	c, err := member.Load(path)
 	testkit.Must(t, errors.Join(err, <-written))
 	if c.Name != "m1" {
-		t.Errorf("read %+v", c)
+		t.Errorf("read %+v; want c.Name = \"m1\"", c)
 	}
 }
 

@@ -167,7 +167,7 @@ hooks: {promote: {run: tell}}
 name: m3
 `))
 	if !errors.Is(err, member.ErrConfig) {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v; want ErrConfig", err)
 	}
 	want := []string{
 		"1:1: cluster: \"or ders\": want 1 to 63 characters from",
@@ -294,7 +294,7 @@ setup:
 	}
 	want := []member.Role{{Name: "app", Options: []string{"login", "createdb"}}, {Name: "other", Options: []string{"login", "createdb"}}}
 	if !reflect.DeepEqual(c.Setup.Roles, want) {
-		t.Errorf("got %+v", c.Setup.Roles)
+		t.Errorf("got %+v; want %v", c.Setup.Roles, want)
 	}
 }
 
@@ -341,16 +341,16 @@ func TestSecretRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := (member.Secret{File: file}).Read(); got != "pass word" || err != nil {
-			t.Errorf("%q is read as %q, %v", text, got, err)
+			t.Errorf("%q is read as %q, %v; want \"pass word\" and no error", text, got, err)
 		}
 	}
 	t.Setenv("GAUSSKIT_TEST_SECRET", "x")
 	if got, err := (member.Secret{Env: "GAUSSKIT_TEST_SECRET"}).Read(); got != "x" || err != nil {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("got %q, %v; want \"x\" and no error", got, err)
 	}
 	for _, s := range []member.Secret{{Env: "GAUSSKIT_TEST_NONE"}, {File: file + ".none"}, {File: file, Env: "X"}} {
 		if _, err := s.Read(); err == nil {
-			t.Errorf("%v: no error", s)
+			t.Errorf("%v: no error; want an error", s)
 		}
 	}
 }

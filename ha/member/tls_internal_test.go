@@ -192,7 +192,7 @@ func TestPlainHTTPServesOnlyPublicRoutes(t *testing.T) {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, tt.path, nil)
 		r.Header.Set(tt.header, tt.value)
 		if h.ServeHTTP(w, r); w.Code != tt.want {
-			t.Errorf("status of %+v = %d", tt, w.Code)
+			t.Errorf("status of %+v = %d; want %v", tt, w.Code, tt.want)
 		}
 	}
 }

@@ -55,12 +55,12 @@ func TestAccessRulesFollowTheConfig(t *testing.T) {
 	check(late, all)
 	for _, bad := range []string{"host all all 10.0.0.0/8", "# host all all 10.0.0.0/8 sha256", "host all all\n10.0.0.0/8 sha256"} {
 		if err := m.engine.SetAccess(ctx, []string{bad}); err == nil {
-			t.Errorf("%q: no error", bad)
+			t.Errorf("%q: no error; want an error", bad)
 		}
 		cfg := m.cfg
 		cfg.Access = []string{bad}
 		if _, err := opengauss.New(cfg); err == nil || !strings.Contains(err.Error(), "Access: ") {
-			t.Errorf("%q in a Config: %v", bad, err)
+			t.Errorf("%q in a Config: %v; want an error with \"Access: \"", bad, err)
 		}
 	}
 	check(late, all)

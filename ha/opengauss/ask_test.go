@@ -82,7 +82,7 @@ func TestAskPeer(t *testing.T) {
 		t.Errorf("%d sessions of one asker", n)
 	}
 	if err := ask(t, m.engine, s.Upstream(), limit); err == nil || !strings.Contains(err.Error(), "the server is Standby") {
-		t.Errorf("a standby: %v", err)
+		t.Errorf("a standby: %v; want an error with \"the server is Standby\"", err)
 	}
 
 	if err := m.Freeze(); err != nil {
@@ -126,7 +126,7 @@ func TestAskPeerThatRefuses(t *testing.T) {
 		}
 		for range 12 { // ten failures would lock the account
 			if err := ask(t, e, c[0].Upstream(), limit); err != nil {
-				t.Errorf("password %q: %v", string(password), err)
+				t.Errorf("password %q: %v; want no error", string(password), err)
 			}
 		}
 		if err := e.Close(); err != nil {
@@ -170,6 +170,6 @@ func TestAskPeerThatNeverResponds(t *testing.T) {
 		await(t, "no connection", func() bool { return mute.Open.Load() == 0 })
 	}
 	if n := mute.Most.Load(); n != 1 {
-		t.Errorf("%d connections at a time", n)
+		t.Errorf("%d connections at a time; want 1", n)
 	}
 }

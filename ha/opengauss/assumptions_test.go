@@ -82,7 +82,7 @@ func TestGapIsReportedUntilAStandbyHasItsCommits(t *testing.T) {
 	}
 	o := m.observeUntil(t, "the end of the gap", func(o ha.Observation) bool { return !o.Unconfirmed })
 	if w, _ := o.Warnings.Get(ha.AlarmSyncRestored); !strings.Contains(w.Text, "synchronous_commit is local") {
-		t.Errorf("warnings: %v", o.Warnings.List())
+		t.Errorf("warnings: %v; want the text \"synchronous_commit is local\"", o.Warnings.List())
 	}
 }
 

@@ -103,6 +103,6 @@ func TestOtherCatalogsBlockOnlyAPlannedRestart(t *testing.T) {
 	}
 	succeed(t, os.Chtimes(m.cfg.DataDir+"/PG_VERSION", time.Time{}, time.Now().Add(time.Hour)))
 	if err := m.newEngine().CheckRestart(ctx); err != nil {
-		t.Errorf("CheckRestart after a restore: %v", err)
+		t.Errorf("CheckRestart after a restore: %v; want no error", err)
 	}
 }

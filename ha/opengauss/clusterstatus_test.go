@@ -67,7 +67,7 @@ func TestClusterStatusOfOM(t *testing.T) {
 		t.Errorf("datanodes = %+v, want three: the second a connecting cascade standby 6002 on port 26000 in another group, the third stopped", d)
 	}
 	if p := s.Primaries(); len(p) != 1 || p[0].Node != "node1" {
-		t.Errorf("primaries %v", p)
+		t.Errorf("primaries %v; want len(p) = 1 and p[0].Node = \"node1\"", p)
 	}
 	const short = "-----------------------------------------------------------------------\n\ncluster_name    : c1\ncluster_state   : Unavailable\nredistributing  : No\n\n-----------------------------------------------------------------------\n"
 	s, err = opengauss.ParseClusterStatus(short)
@@ -134,7 +134,7 @@ func TestInvalidClusterStatusIsRejected(t *testing.T) {
 		"port is text": strings.Replace(omStatus, "26000      6001", "x      6001", 1),
 	} {
 		if s, err := opengauss.ParseClusterStatus(text); !errors.Is(err, opengauss.ErrFormat) {
-			t.Errorf("%s: %+v, error %v", name, s, err)
+			t.Errorf("%s: %+v, error %v; want ErrFormat", name, s, err)
 		}
 	}
 }

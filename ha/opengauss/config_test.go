@@ -116,7 +116,7 @@ func TestUnknownReleases(t *testing.T) {
 			continue
 		}
 		if e.ServerRelease() != c.want {
-			t.Errorf("%s as %s counts as %s", c.banner, c.as, e.ServerRelease())
+			t.Errorf("%s as %s counts as %s; want %v", c.banner, c.as, e.ServerRelease(), c.want)
 		}
 		if err := e.Close(); err != nil {
 			t.Error(err)

@@ -52,7 +52,7 @@ func TestGroupChanges(t *testing.T) {
 	}
 	g.close(3)
 	if err := g.admin.Remove(t.Context(), fourth, false); err != nil {
-		t.Errorf("forget it: %v", err)
+		t.Errorf("forget it: %v; want no error", err)
 	}
 	g.cluster, g.nodes = c[:3], g.nodes[:3]
 

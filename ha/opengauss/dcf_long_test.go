@@ -232,10 +232,10 @@ func TestDCFMembers(t *testing.T) {
 	}
 	fourth := opengauss.DCFMember{ID: 4, Addr: netip.MustParseAddr("127.0.0.1"), Port: uint16(freePort(t))}
 	if err := follower.Native().AddMember(ctx, fourth); !errors.Is(err, opengauss.ErrRefused) {
-		t.Errorf("added by a follower: %v", err)
+		t.Errorf("added by a follower: %v; want ErrRefused", err)
 	}
 	if err := leader.Native().ChangeRole(ctx, dcf.RolePassive); !errors.Is(err, opengauss.ErrRefused) {
-		t.Errorf("the leader's role: %v", err)
+		t.Errorf("the leader's role: %v; want ErrRefused", err)
 	}
 	if err := leader.Native().AddMember(ctx, fourth); err != nil {
 		t.Fatal(err)
@@ -246,7 +246,7 @@ func TestDCFMembers(t *testing.T) {
 	}
 	awaitGroup(t, "three nodes", func() bool { return nodes() == 3 })
 	if err := follower.Native().ChangeElection(ctx, 0, 5); err != nil {
-		t.Errorf("priority: %v", err)
+		t.Errorf("priority: %v; want no error", err)
 	}
 }
 

@@ -289,7 +289,7 @@ func (g *managed) everyRow(w *rowtest.Group) {
 		for _, key := range keys {
 			var n int
 			if err := conn.QueryRow(g.t.Context(), "SELECT count(*) FROM rows WHERE key = $1", key).Scan(&n); err != nil || n != 1 {
-				g.t.Errorf("%s: %q is there %d times: %v", m.cfg.Member, key, n, err)
+				g.t.Errorf("%s: %q is there %d times: %v; want n = 1 and no error", m.cfg.Member, key, n, err)
 			}
 		}
 		if err := conn.Close(g.t.Context()); err != nil {

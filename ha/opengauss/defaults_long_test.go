@@ -141,6 +141,6 @@ func TestRejectedLoginAtTheSourceIsLogged(t *testing.T) {
 		}
 	}
 	if found := logs.FilterMessageSnippet("replication.otherCluster").FilterFieldKey("error"); found.Len() != 1 {
-		t.Errorf("logged %v", logs.All())
+		t.Errorf("logged %v; want found.Len() = 1", logs.All())
 	}
 }

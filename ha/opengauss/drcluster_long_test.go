@@ -134,7 +134,7 @@ func TestMainStandbyIsTakenOver(t *testing.T) {
 	})
 	up := ha.Upstream{Address: c[0].Upstream().Address, As: "south/m-2"}
 	if err := main.engine.Follow(ctx, up); !errors.Is(err, opengauss.ErrStandbyCluster) {
-		t.Errorf("without a right to: %v", err)
+		t.Errorf("without a right to: %v; want ErrStandbyCluster", err)
 	}
 	up.TakeOver = true
 	if err := main.engine.Follow(ctx, up); err != nil {
@@ -208,7 +208,7 @@ func TestManagersWithoutASource(t *testing.T) {
 	b.until("no change", untaken)
 	for name, m := range b.members {
 		if err := m.Write(b.ctx, "refused"); err == nil {
-			t.Errorf("%s accepts writes", name)
+			t.Errorf("%s accepts writes; want an error", name)
 		}
 	}
 	a.reaches(b)

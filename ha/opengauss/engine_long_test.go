@@ -62,7 +62,7 @@ func TestRejoinPreservesForeignData(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := c[1].engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream()}); !errors.Is(err, opengauss.ErrForeignData) {
-		t.Errorf("rejoin: %v", err)
+		t.Errorf("rejoin: %v; want ErrForeignData", err)
 	}
 	if o, err := c[1].engine.Observe(ctx); err != nil || o.SystemID != before.SystemID || o.Data != ha.DataPresent {
 		t.Errorf("afterwards: %+v, %v", o, err)

@@ -71,7 +71,7 @@ func TestConfigurationIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err == nil || !strings.Contains(err.Error(), "no_such_parameter") {
-		t.Errorf("start: %v", err)
+		t.Errorf("start: %v; want an error with \"no_such_parameter\"", err)
 	}
 	if o, err := c[0].engine.Observe(ctx); err != nil || o.Running {
 		t.Errorf("Observe after the failed start = %+v, %v; want a stopped server", o, err)

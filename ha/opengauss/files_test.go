@@ -194,6 +194,6 @@ func TestReadRecord(t *testing.T) {
 		}
 	}
 	if _, err := opengauss.ReadRecord(dir, 0x9000028); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("no segment: %v", err)
+		t.Errorf("no segment: %v; want ErrNotExist", err)
 	}
 }

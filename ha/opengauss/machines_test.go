@@ -67,10 +67,10 @@ func TestMembersWithSeparateAddresses(t *testing.T) {
 	follow(second, c[0])
 	follow(third, c[1])
 	if o, err := third.Tool().Query(ctx); err != nil || o.HA.Role != ha.RoleCascade {
-		t.Errorf("behind a standby: %+v, %v", o, err)
+		t.Errorf("behind a standby: %+v, %v; want o.HA.Role = RoleCascade and no error", o, err)
 	}
 	if err := second.AskPeer(ctx, c[0].Upstream()); err != nil {
-		t.Errorf("ask: %v", err)
+		t.Errorf("ask: %v; want no error", err)
 	}
 
 	// Diverged WAL is rewound without a full copy.
@@ -172,6 +172,6 @@ func TestInitialUserDiffersFromOSUser(t *testing.T) {
 		t.Errorf("Observe = %+v, %v; want a writable server", o, err)
 	}
 	if err := m.engine.AskPeer(ctx, m.Upstream()); err != nil {
-		t.Errorf("ask: %v", err)
+		t.Errorf("ask: %v; want no error", err)
 	}
 }

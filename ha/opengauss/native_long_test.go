@@ -75,17 +75,17 @@ func TestNativeFailover(t *testing.T) {
 		t.Errorf("left behind: %v", left)
 	}
 	if err := n.Failover(ctx, 42); err != nil {
-		t.Errorf("of a primary: %v", err)
+		t.Errorf("of a primary: %v; want no error", err)
 	}
 	if err := n.Notify(ctx, ha.RoleStandby, 0); !errors.Is(err, opengauss.ErrRefused) {
-		t.Errorf("notify of a primary: %v", err)
+		t.Errorf("notify of a primary: %v; want ErrRefused", err)
 	}
 	if err := n.SetRunMode(ctx, dcf.RunMinority, 1); !errors.Is(err, opengauss.ErrRefused) {
 		t.Errorf("run mode without DCF: %v", err)
 	}
 	// Restart the former primary as a standby. The engine uses gs_ctl for this.
 	if err := c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: c[1].Upstream()}); err != nil {
-		t.Errorf("the former primary: %v", err)
+		t.Errorf("the former primary: %v; want no error", err)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestNativeSwitchoverNeedsAnUpstream(t *testing.T) {
 	ctx := t.Context()
 	n, _ := c[0].native()
 	if err := n.Failover(ctx, 5); !errors.Is(err, opengauss.ErrNotRunning) {
-		t.Errorf("of a stopped server: %v", err)
+		t.Errorf("of a stopped server: %v; want ErrNotRunning", err)
 	}
 	if err := c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}); err != nil {
 		t.Fatal(err)
@@ -148,7 +148,7 @@ func TestNativeSwitchoverNeedsAnUpstream(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o, err := c[0].engine.Observe(ctx); err != nil || o.Role != ha.RoleStandby {
-		t.Errorf("after the thaw: %+v, %v", o, err)
+		t.Errorf("after the thaw: %+v, %v; want o.Role = RoleStandby and no error", o, err)
 	}
 	// gs_ctl's lock is respected.
 	lock, err := opengauss.LockCtl(c[0].cfg.DataDir)
@@ -156,7 +156,7 @@ func TestNativeSwitchoverNeedsAnUpstream(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := n.Failover(ctx, 5); !errors.Is(err, opengauss.ErrBusy) {
-		t.Errorf("under another's lock: %v", err)
+		t.Errorf("under another's lock: %v; want ErrBusy", err)
 	}
 	if err := lock.Close(); err != nil {
 		t.Fatal(err)
@@ -174,10 +174,10 @@ func TestToolOnAServer(t *testing.T) {
 		t.Fatalf("Query = %+v, %v; want a live standby with a receiver", q, err)
 	}
 	if _, err := tool.Build(ctx, opengauss.BuildOptions{Mode: opengauss.BuildIncremental}); err != nil {
-		t.Errorf("build: %v", err)
+		t.Errorf("build: %v; want no error", err)
 	}
 	if _, err := c[0].engine.Tool().Build(ctx, opengauss.BuildOptions{Mode: opengauss.BuildFull}); !errors.Is(err, opengauss.ErrWouldDestroy) {
-		t.Errorf("build over a primary: %v", err)
+		t.Errorf("build over a primary: %v; want ErrWouldDestroy", err)
 	}
 	if r, err := tool.GucSet(ctx, true, opengauss.Guc{Name: "wal_keep_segments", Value: "32"}); err != nil || !r.HasChanged() {
 		t.Errorf("guc: %v, %v", r, err)
@@ -189,10 +189,10 @@ func TestToolOnAServer(t *testing.T) {
 		t.Errorf("failover: %v, %v", r.Outcome, err)
 	}
 	if r, err := tool.Stop(ctx, ha.StopFast, limit); err != nil || r.Outcome != opengauss.Done {
-		t.Errorf("stop: %v, %v", r.Outcome, err)
+		t.Errorf("stop: %v, %v; want r.Outcome = Done and no error", r.Outcome, err)
 	}
 	if r, err := tool.Start(ctx, ha.RolePrimary, limit); err != nil || r.Outcome != opengauss.Done {
-		t.Errorf("start: %v, %v", r.Outcome, err)
+		t.Errorf("start: %v, %v; want r.Outcome = Done and no error", r.Outcome, err)
 	}
 }
 

@@ -111,7 +111,7 @@ func TestWhiteSpaceChangesNoOutcome(t *testing.T) {
 	}
 	for how, text := range pasted(read(t, "result/start.gs_ctl-start-n1-primary.out")) {
 		if r := opengauss.ReadResult(opengauss.CommandStart, 0, text); r.Outcome != opengauss.Done {
-			t.Errorf("gs_ctl start %s: %v", how, r.Outcome)
+			t.Errorf("gs_ctl start %s: %v; want Done", how, r.Outcome)
 		}
 	}
 	for how, text := range pasted(read(t, "result/misc.gs_ctl-query-L-ahead.out")) {
@@ -173,7 +173,7 @@ func TestClusterStatusWithWrappedLines(t *testing.T) {
 `)
 	want := opengauss.Datanode{NodeID: 1, Node: "db1", IP: "10.0.0.1", Port: 15400, ID: 6001, Path: "/srv/dn", Static: "P", Role: "Primary", State: "Normal"}
 	if err != nil || len(s.Datanodes) != 1 || s.Datanodes[0] != want {
-		t.Errorf("short names: %+v, %v", s, err)
+		t.Errorf("short names: %+v, %v; want len(s.Datanodes) = 1, s.Datanodes[0] = %v and no error", s, err, want)
 	}
 	s, err = opengauss.ParseClusterStatus(clusterHead + `node             node_ip         instance        state            |
 node             node_ip         instance        state

@@ -71,7 +71,7 @@ func TestConfigurationSync(t *testing.T) {
 			return err == nil && durationSetting(t, m, "wal_receiver_timeout") == up.Patience
 		})
 		if got := setting(t, m, "synchronous_standby_names"); !strings.Contains(got, "gausskit") {
-			t.Errorf("%s: the guard is %q", m.cfg.Member, got)
+			t.Errorf("%s: the guard is %q; want the text \"gausskit\"", m.cfg.Member, got)
 		}
 		now := conf.Parse("now", files(t, c[1:])[i])
 		for line := range conf.Parse("before", before[i]).Settings() {

@@ -176,11 +176,11 @@ func TestBuildQuery(t *testing.T) {
 		"percent": head + strings.Replace(body, "25%", "25", 1), "nothing": "",
 	} {
 		if _, err := opengauss.ParseBuildQuery(out); !errors.Is(err, opengauss.ErrFormat) {
-			t.Errorf("%s: error %v", name, err)
+			t.Errorf("%s: error %v; want ErrFormat", name, err)
 		}
 	}
 	if _, err := opengauss.ReadBuildQuery(1, read(t, "result/stopped.gs_ctl-querybuild.out")); !errors.Is(err, opengauss.ErrFailed) {
-		t.Errorf("no state file: %v", err)
+		t.Errorf("no state file: %v; want ErrFailed", err)
 	}
 }
 
@@ -204,7 +204,7 @@ func TestStateFile(t *testing.T) {
 	}
 	building := opengauss.StateFile{Mode: opengauss.ModeStandby, Channels: 2, State: 7, Build: opengauss.BuildInfo{Mode: opengauss.BuildFull, Done: 25180, Total: 100639, Percent: 25, Remaining: -1}}
 	if got := building.BuildQuery().String(); !strings.Contains(got, ": 24.59MB\n") || !strings.Contains(got, ": --:--:--\n") || !strings.Contains(got, ": Full\n") {
-		t.Errorf("BuildQuery: %s", got)
+		t.Errorf("BuildQuery: %s; want the text \": 24.59MB\\n\", the text \": --:--:--\\n\" and the text \": Full\\n\"", got)
 	}
 	for name, change := range map[string]func([]byte){
 		"mode": func(b []byte) { b[0] = 9 }, "state": func(b []byte) { b[8] = 10 }, "sync": func(b []byte) { b[12] = 2 },
@@ -216,16 +216,16 @@ func TestStateFile(t *testing.T) {
 		}
 		change(b)
 		if _, err := opengauss.ParseStateFile(b); !errors.Is(err, opengauss.ErrFormat) {
-			t.Errorf("bad %s: error %v", name, err)
+			t.Errorf("bad %s: error %v; want ErrFormat", name, err)
 		}
 	}
 	for _, n := range []int{0, 1, 67, 69, 71, 73, 144} {
 		if _, err := opengauss.ParseStateFile(make([]byte, n)); !errors.Is(err, opengauss.ErrFormat) {
-			t.Errorf("%d bytes: error %v", n, err)
+			t.Errorf("%d bytes: error %v; want ErrFormat", n, err)
 		}
 	}
 	if _, err := (opengauss.StateFile{State: 10}).MarshalBinary(); !errors.Is(err, opengauss.ErrFormat) {
-		t.Errorf("state 10 was written: %v", err)
+		t.Errorf("state 10 was written: %v; want ErrFormat", err)
 	}
 }
 
@@ -256,7 +256,7 @@ func TestControlData(t *testing.T) {
 	}
 	const warning = "WARNING: Calculated CRC checksum does not match value stored in file.\nEither the file is corrupt, or it has a different layout than this program\nis expecting.  The results below are untrustworthy.\n\n"
 	if d, err := opengauss.ParseControlData(warning + plain); !errors.Is(err, opengauss.ErrChecksum) || d.ControlVersion != 923 {
-		t.Errorf("warning: %v", err)
+		t.Errorf("warning: %v; want ErrChecksum and d.ControlVersion = 923", err)
 	}
 	if _, err := opengauss.ParseControlData("\npg_control data\n\n" + plain + warning + reformText); !errors.Is(err, opengauss.ErrChecksum) {
 		t.Errorf("warning about the reform page: %v", err)
@@ -268,7 +268,7 @@ func TestControlData(t *testing.T) {
 		"unknown run mode": plain + strings.Replace(reformText, "primary cluster", "unrecognized cluster run mode", 1),
 	} {
 		if _, err := opengauss.ParseControlData(text); !errors.Is(err, opengauss.ErrFormat) {
-			t.Errorf("%s: error %v", name, err)
+			t.Errorf("%s: error %v; want ErrFormat", name, err)
 		}
 	}
 	later, err := opengauss.ParseControlData(plain + "Data page checksum version:           1\n")

@@ -79,7 +79,7 @@ func TestTablespacesWithDifferentNodeNames(t *testing.T) {
 	}
 	noError(t, c[0].engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[1].Upstream(), Copy: true}))
 	if o := c[0].awaitObservation(t, "streaming", streams); o.Unfit != "" {
-		t.Errorf("after the copy: %s", o.Unfit)
+		t.Errorf("after the copy: %s; want \"\"", o.Unfit)
 	}
 	hasRow(c[0], "first")
 }
@@ -185,7 +185,7 @@ func TestChangedChannelsKeepTheStream(t *testing.T) {
 		}
 	}
 	if _, err := c[2].engine.AskRefusal(ctx, c[0].Upstream()); !errors.Is(err, ha.ErrAdmitted) {
-		t.Errorf("a running primary: %v", err)
+		t.Errorf("a running primary: %v; want ErrAdmitted", err)
 	}
 }
 

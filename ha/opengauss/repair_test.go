@@ -55,7 +55,7 @@ func TestCopyReplacesDamagedData(t *testing.T) {
 	}
 	m.streams(t)
 	if kept, err := filepath.Glob(m.cfg.DataDir + ".run/replaced-*/global/pg_control"); len(kept) != 1 {
-		t.Errorf("kept %v, %v", kept, err)
+		t.Errorf("kept %v, %v; want len(kept) = 1", kept, err)
 	}
 }
 

@@ -50,7 +50,7 @@ func TestBuildSavesWAL(t *testing.T) {
 	r := &reviewer{fork: fork.LSN, refuse: ha.ErrDataAtRisk}
 	spec := ha.RejoinSpec{Upstream: next.Upstream(), Term: 2, Reviewer: r}
 	if err := old.engine.Rejoin(ctx, spec); !errors.Is(err, ha.ErrDataAtRisk) {
-		t.Fatalf("refused rejoin: %v", err)
+		t.Fatalf("refused rejoin: %v; want ErrDataAtRisk", err)
 	}
 	r.fork += 1 << 30 // a primary in the same term has written past the member's WAL
 	restarted := old.newEngine()
@@ -58,7 +58,7 @@ func TestBuildSavesWAL(t *testing.T) {
 		t.Errorf("after a restart of the manager, Observe = %+v, %v; want an unfit member with the alarm", o, err)
 	}
 	if err := old.engine.Rejoin(ctx, spec); !errors.Is(err, ha.ErrDataAtRisk) {
-		t.Fatalf("repeated rejoin: %v", err)
+		t.Fatalf("repeated rejoin: %v; want ErrDataAtRisk", err)
 	}
 	segment, err := os.ReadFile(filepath.Join(old.cfg.DataDir, "pg_xlog", "000000010000000000000002"))
 	testkit.Must(t, err)

@@ -20,12 +20,12 @@ func TestDamagedWALPreventsAPromotion(t *testing.T) {
 	elected := b.Commit(10)
 	b.Write(t, dir)
 	if err := opengauss.CheckReplayable(t.Context(), dir, applied, elected); err != nil {
-		t.Errorf("intact WAL: %v", err)
+		t.Errorf("intact WAL: %v; want no error", err)
 	}
 	b.Flip(damaged - 50)
 	b.Write(t, dir)
 	if err := opengauss.CheckReplayable(t.Context(), dir, applied, elected); !errors.Is(err, ha.ErrShortPromotion) {
-		t.Errorf("damaged WAL: %v", err)
+		t.Errorf("damaged WAL: %v; want ErrShortPromotion", err)
 	}
 	if err := opengauss.CheckReplayable(t.Context(), dir, damaged, elected); err != nil {
 		t.Errorf("damage in WAL that was applied: %v", err)

@@ -288,7 +288,7 @@ func move(t *testing.T, from, to *site) {
 	order := ha.PromoteClusterSpec{SourceStopped: true, UpTo: answer.End}
 	plan, err := to.admin.Plan(to.ctx, order.Order())
 	if err != nil || plan.Refused != "" || plan.Loss.Kind != ha.LossSafe {
-		t.Errorf("plan: %+v, %v", plan, err)
+		t.Errorf("plan: %+v, %v; want plan.Refused = \"\", plan.Loss.Kind = LossSafe and no error", plan, err)
 	}
 	if _, err := to.admin.PromoteCluster(to.ctx, order); err != nil {
 		t.Fatal(err)
@@ -308,7 +308,7 @@ func move(t *testing.T, from, to *site) {
 	}
 	s, err := to.admin.Status(to.ctx)
 	if err != nil || s.Reign.Loss.Kind != ha.LossSafe {
-		t.Errorf("on record: %v, %v", s.Reign.Loss, err)
+		t.Errorf("on record: %v, %v; want s.Reign.Loss.Kind = LossSafe and no error", s.Reign.Loss, err)
 	}
 	from.follows("")
 	to.reaches(from)

@@ -25,6 +25,6 @@ func TestNameForAnotherCluster(t *testing.T) {
 		seen[name] = true
 	}
 	if name := opengauss.KnownAs("m-1", ha.Upstream{Member: "m-2", Address: "10.0.0.2:5432"}); name != "m-1" {
-		t.Errorf("among members: %q", name)
+		t.Errorf("among members: %q; want \"m-1\"", name)
 	}
 }

@@ -44,7 +44,7 @@ func TestPrimaryWithoutConfirmedWALDoesNotStart(t *testing.T) {
 		in.User = &opengauss.User{UID: owner.Uid, GID: owner.Gid}
 	}
 	if out, err := in.Run(ctx, opengauss.Program{Name: "pg_resetxlog", Args: []string{"-f", primary.cfg.DataDir}}); err != nil || out.Exit != 0 {
-		t.Fatalf("pg_resetxlog: %+v, %v", out, err)
+		t.Fatalf("pg_resetxlog: %+v, %v; want out.Exit = 0 and no error", out, err)
 	}
 	if err := start(replayed); err == nil {
 		t.Fatal("Start succeeded after pg_resetxlog, want a refusal")

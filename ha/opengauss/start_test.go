@@ -97,7 +97,7 @@ func TestStopSoonAfterStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s, _ := f.Get("ustore_attr"); s.Value != "ustats_tracker_naptime=1" {
-		t.Errorf("ustore_attr = %q", s.Value)
+		t.Errorf("ustore_attr = %q; want \"ustats_tracker_naptime=1\"", s.Value)
 	}
 }
 

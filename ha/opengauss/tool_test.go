@@ -347,7 +347,7 @@ func TestStop(t *testing.T) {
 		t.Errorf("Stop = %v, %v; want Done", r.Outcome, err)
 	}
 	if _, err := scripted(t, opt, answer{"stop", "result/stopped.gs_ctl-stop.out", 1, "", nil}, gone).Stop(ctx, ha.StopFast, 0); err != nil {
-		t.Errorf("a stopped server: %v", err)
+		t.Errorf("a stopped server: %v; want no error", err)
 	}
 	if _, err := scripted(t, opt, answer{"stop", "result/stop.gs_ctl-stop-n2-default.out", 0, "", nil}, runs).Stop(ctx, ha.StopImmediate, 0); !ha.Uncertain(err) {
 		t.Errorf("a server that still runs: %v", err)

@@ -41,6 +41,6 @@ func TestVolumeThatIsNotMounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o, err := m.engine.Observe(ctx); err != nil || o.Data != ha.DataUnknown || !strings.Contains(o.Problem, "not mounted") {
-		t.Errorf("without its volume: %+v, %v", o, err)
+		t.Errorf("without its volume: %+v, %v; want o.Data = DataUnknown, the text \"not mounted\" and no error", o, err)
 	}
 }

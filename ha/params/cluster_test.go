@@ -229,7 +229,7 @@ func TestOverridesAndLateMembers(t *testing.T) {
 		testkit.Must(c, err)
 		p, concurrent := c.plan("a", "1", false), c.plan("a", "2", false)
 		if !strings.Contains(fmt.Sprint(p.Risks), "m2 keeps its own value of a") {
-			c.Errorf("risks: %q", p.Risks)
+			c.Errorf("risks: %q; want the text \"m2 keeps its own value of a\"", p.Risks)
 		}
 		c.apply(p, nil, "")
 		c.apply(concurrent, ha.ErrPlanStale, "")

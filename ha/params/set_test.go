@@ -40,7 +40,7 @@ func TestParseAndRestrict(t *testing.T) {
 	}
 	for _, truncated := range []string{"", "parameters: {a: b}"} {
 		if _, err := params.Parse("f", []byte(truncated)); err == nil {
-			t.Errorf("%q was accepted", truncated)
+			t.Errorf("%q was accepted; want an error", truncated)
 		}
 	}
 }

@@ -80,7 +80,7 @@ func TestFailingSetup(t *testing.T) {
 	m.cfg.Setup = func(context.Context, string) error { return errors.New("no such luck") }
 	m.replaceEngine()
 	if err := m.engine.Init(ctx); err == nil || !strings.Contains(err.Error(), "no such luck") {
-		t.Errorf("init: %v", err)
+		t.Errorf("init: %v; want an error with \"no such luck\"", err)
 	}
 	if o := m.observe(ctx, t); o.Running || o.Data != ha.DataNone {
 		t.Errorf("afterwards: %+v", o)

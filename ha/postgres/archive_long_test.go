@@ -225,7 +225,7 @@ func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 			eventually(ctx, t, func() bool { return a.has(gap...) })
 			for _, name := range gap {
 				if text, err := os.ReadFile(filepath.Join(a.dir, name)); err != nil || string(text) != pgdata.Placeholder {
-					t.Errorf("%s in the archive: %q, %v", name, text, err)
+					t.Errorf("%s in the archive: %q, %v; want string(text) = Placeholder and no error", name, text, err)
 				}
 			}
 

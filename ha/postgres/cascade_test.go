@@ -175,7 +175,7 @@ func TestCascadeStandby(t *testing.T) {
 	f.until("m-2 confirms", confirms)
 	f.arrives("m-1", "m-4")
 	if r := f.report("m-4"); r.Role != ha.RoleCascade || r.Status.Parent != "m-2" {
-		t.Errorf("m-4 is %v, parent %q", r.Role, r.Status.Parent)
+		t.Errorf("m-4 is %v, parent %q; want r.Role = RoleCascade and r.Status.Parent = \"m-2\"", r.Role, r.Status.Parent)
 	}
 	f.until("the slot is on the parent, and nowhere else", func() bool {
 		return f.slot("m-2", "m-4") == "true true" && f.slot("m-1", "m-4") == "none"

@@ -92,7 +92,7 @@ func TestDamagedControlFile(t *testing.T) {
 	text[0] ^= 0x55 // corrupt the system identifier
 	testkit.Must(t, os.WriteFile(path, text, 0o600))
 	if o := m.observe(ctx, t); o.SystemID != "" || o.ProblemCode != cause.ControlFile || !strings.Contains(o.Problem, "control file is damaged") {
-		t.Errorf("observed: %+v", o)
+		t.Errorf("observed: %+v; want o.SystemID = \"\", o.ProblemCode = ControlFile and the text \"control file is damaged\"", o)
 	}
 }
 

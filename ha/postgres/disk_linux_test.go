@@ -110,7 +110,7 @@ func TestVolumeThatIsNotMounted(t *testing.T) {
 	testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 	unmount()
 	if o := m.observe(ctx, t); o.Data != ha.DataUnknown || !strings.Contains(o.Problem, "not mounted") {
-		t.Errorf("without its volume: %+v", o)
+		t.Errorf("without its volume: %+v; want o.Data = DataUnknown and the text \"not mounted\"", o)
 	}
 	if err := m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); err == nil || !strings.Contains(err.Error(), "not mounted") {
 		t.Errorf("rejoin without its volume: %v", err)

@@ -101,7 +101,7 @@ func TestStandbyIsDetachedManually(t *testing.T) {
 		short, cancel := context.WithTimeout(ctx, 500*time.Millisecond) // several times wal_retrieve_retry_interval
 		defer cancel()
 		if err := primary.Write(short, when); err == nil {
-			t.Errorf("%s: a write was acknowledged", when)
+			t.Errorf("%s: a write was acknowledged; want an error", when)
 		}
 		if o := standby.observe(ctx, t); o.Upstream != "" || o.Streaming || !before.Recovering && o.LSN != before.LSN {
 			t.Errorf("%s: %+v, before it was %+v", when, o, before)
@@ -135,7 +135,7 @@ func TestStandbyIsDetachedManually(t *testing.T) {
 	deaf("started by hand")
 
 	if o := standby.observe(ctx, t); o.Role != ha.RoleStandby {
-		t.Fatalf("started by hand: %+v", o)
+		t.Fatalf("started by hand: %+v; want o.Role = RoleStandby", o)
 	}
 	testkit.Must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Term: 1}))
 	standby.streams(ctx, t)

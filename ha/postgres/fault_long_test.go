@@ -41,7 +41,7 @@ func TestPromotedServerHasTheSlots(t *testing.T) {
 	testkit.Must(t, b.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m1", "m-3"}}}))
 	const slots = "SELECT string_agg(slot_name, ' ' ORDER BY slot_name COLLATE \"C\") FROM pg_replication_slots WHERE restart_lsn IS NOT NULL"
 	if got := b.ask(ctx, t, slots); got != "gausskit_m1 gausskit_m_d3" {
-		t.Errorf("slots %q", got)
+		t.Errorf("slots %q; want \"gausskit_m1 gausskit_m_d3\"", got)
 	}
 	if o := b.observe(ctx, t); !o.Writable || o.Sync.K != 1 || !o.Sync.Has("m1") || o.Upstream != "" {
 		t.Errorf("after the promotion: %+v", o)
@@ -150,7 +150,7 @@ func TestRejoinCopiesWhatCannotBeRewound(t *testing.T) {
 			}
 			spec := ha.RejoinSpec{Upstream: heir.Upstream(), NoCopy: true}
 			if err := old.engine.Rejoin(ctx, spec); !errors.Is(err, ha.ErrNeedsRejoin) {
-				t.Errorf("without a copy: %v", err)
+				t.Errorf("without a copy: %v; want ErrNeedsRejoin", err)
 			}
 			spec.NoCopy = false
 			testkit.Must(t, old.engine.Rejoin(ctx, spec))

@@ -57,7 +57,7 @@ func TestFirstCopyFromABackup(t *testing.T) {
 		m.cfg.FirstCopy = func(_ context.Context, up ha.Upstream) error {
 			called++
 			if up.Member != "m1" {
-				t.Errorf("%s: the upstream is %+v", name, up)
+				t.Errorf("%s: the upstream is %+v; want up.Member = \"m1\"", name, up)
 			}
 			return restore(m.cfg.DataDir)
 		}

@@ -43,7 +43,7 @@ func TestForeignDirectoryIsNotTouched(t *testing.T) {
 		t.Errorf("observed: %+v", o)
 	}
 	if text, err := os.ReadFile(file); err != nil || string(text) != "ten years of work" {
-		t.Errorf("the file: %q, %v", text, err)
+		t.Errorf("the file: %q, %v; want string(text) = \"ten years of work\" and no error", text, err)
 	}
 	info, err := os.Stat(m.cfg.DataDir)
 	testkit.Must(t, err)
@@ -90,7 +90,7 @@ func TestMembersCannotFollowThemselves(t *testing.T) {
 	}
 	for _, address := range []string{"", "host", "host:0", "host:x", ":5432"} {
 		if err := m.engine.Follow(ctx, ha.Upstream{Member: "m2", Address: address}); err == nil || !strings.Contains(err.Error(), "want host:port") {
-			t.Errorf("follow %q: %v", address, err)
+			t.Errorf("follow %q: %v; want an error with \"want host:port\"", address, err)
 		}
 	}
 }
@@ -109,7 +109,7 @@ func TestCopyNeedsThePassword(t *testing.T) {
 		t.Errorf("without a password: %v", err)
 	}
 	if o := m.observe(ctx, t); o.Data != ha.DataNone {
-		t.Errorf("observed: %+v", o)
+		t.Errorf("observed: %+v; want o.Data = DataNone", o)
 	}
 	m.cfg.Replication.Password = "wrong"
 	m.replaceEngine()
@@ -135,7 +135,7 @@ func TestServerRunsAsTheConfiguredUser(t *testing.T) {
 	}
 	cfg.OSUser = "root"
 	if _, err := postgres.New(cfg); err == nil || !strings.Contains(err.Error(), "refuses to run as root") {
-		t.Errorf("as root: %v", err)
+		t.Errorf("as root: %v; want an error with \"refuses to run as root\"", err)
 	}
 	cfg.OSUser = "no such user"
 	if _, err := postgres.New(cfg); err == nil || !strings.Contains(err.Error(), "no such user") {

@@ -20,7 +20,7 @@ import (
 func TestConfigReportsAllProblemsAtOnce(t *testing.T) {
 	good := postgres.Config{Member: "m1", DataDir: "/srv/m1", Port: 5432}
 	if err := good.Validate(); err != nil {
-		t.Errorf("a good configuration: %v", err)
+		t.Errorf("a good configuration: %v; want no error", err)
 	}
 	for want, change := range map[string]func(*postgres.Config){
 		"Member: \"M1\"":                                 func(c *postgres.Config) { c.Member = "M1" },
@@ -84,7 +84,7 @@ func TestBinariesOfAnotherProduct(t *testing.T) {
 		testkit.Must(t, os.WriteFile(filepath.Join(cfg.BinDir, name), []byte("#!/bin/sh\necho 'postgres (PostgreSQL) 9.6.24'\n"), 0o755))
 	}
 	if _, err := postgres.New(cfg); !errors.Is(err, postgres.ErrNoPostgres) || !strings.Contains(err.Error(), "too old") {
-		t.Errorf("release 9.6: %v", err)
+		t.Errorf("release 9.6: %v; want ErrNoPostgres and the text \"too old\"", err)
 	}
 }
 

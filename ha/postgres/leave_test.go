@@ -79,11 +79,11 @@ func TestManagerIsReplaced(t *testing.T) {
 				m.replaceEngine()
 				run(m)
 				if waiting, err := m.engine.SetParameters(ctx, m.cfg.Parameters); err != nil || len(waiting) != 0 {
-					t.Errorf("%s: waiting %q, %v", id, waiting, err)
+					t.Errorf("%s: waiting %q, %v; want len(waiting) = 0 and no error", id, waiting, err)
 				}
 				eventually(ctx, t, well)
 				if got := m.ask(ctx, t, "SHOW work_mem"); got != "7MB" {
-					t.Errorf("%s: work_mem is %s", id, got)
+					t.Errorf("%s: work_mem is %s; want \"7MB\"", id, got)
 				}
 			}
 			w.Stop()

@@ -80,14 +80,14 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 					err := primary.Write(short, fmt.Sprint(key, n))
 					cancel()
 					if err == nil { // the write must not succeed, even if the term has changed
-						t.Errorf("%s was acknowledged", key)
+						t.Errorf("%s was acknowledged; want an error", key)
 					}
 					o, looked := primary.engine.Observe(ctx)
 					if began != term() {
 						continue
 					}
 					if testkit.Must(t, looked); o.Sync.K != 2 {
-						t.Errorf("%s: the set is %v", key, o.Sync)
+						t.Errorf("%s: the set is %v; want o.Sync.K = 2", key, o.Sync)
 					}
 					return
 				}

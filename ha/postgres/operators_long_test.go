@@ -43,7 +43,7 @@ func TestEnvironmentFaultDoesNotTriggerACopy(t *testing.T) {
 	standby.addLine(t, "postgresql.conf", "shared_preload_libraries = 'not_installed'")
 	spec := ha.RejoinSpec{Upstream: primary.Upstream()}
 	if err := standby.engine.Rejoin(ctx, spec); err == nil || !strings.Contains(err.Error(), "not_installed") {
-		t.Errorf("rejoin without a library: %v", err)
+		t.Errorf("rejoin without a library: %v; want an error with \"not_installed\"", err)
 	}
 	standby.addLine(t, "postgresql.conf", "shared_preload_libraries = ''")
 	testkit.Must(t, standby.engine.Rejoin(ctx, spec))
@@ -282,7 +282,7 @@ func TestUpstreamWithoutAFreeSlot(t *testing.T) {
 		t.Errorf("a copy without a place for its slot: %v", err)
 	}
 	if o := b.observe(ctx, t); o.Data != ha.DataPresent {
-		t.Errorf("the data: %+v", o)
+		t.Errorf("the data: %+v; want o.Data = DataPresent", o)
 	}
 }
 

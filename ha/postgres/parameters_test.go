@@ -68,7 +68,7 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 
 	waiting, err := m.engine.SetParameters(ctx, m.with(map[string]string{"work_mem": "7MB", "autovacuum": ""}))
 	if err != nil || len(waiting) != 0 {
-		t.Errorf("waiting %q, %v", waiting, err)
+		t.Errorf("waiting %q, %v; want len(waiting) = 0 and no error", waiting, err)
 	}
 	if work, vacuum := m.ask(ctx, t, "SHOW work_mem"), m.ask(ctx, t, "SHOW autovacuum"); work != "7MB" || vacuum != "on" {
 		t.Errorf("in force: work_mem %s, autovacuum %s", work, vacuum)
@@ -112,7 +112,7 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 	m.restart(ctx, t)
 	testkit.Must(t, m.engine.SetSync(ctx, set))
 	if got := m.ask(ctx, t, "SELECT current_setting('max_connections') || ' ' || current_setting('work_mem')"); got != "30 7MB" {
-		t.Errorf("after the restart: %s", got)
+		t.Errorf("after the restart: %s; want \"30 7MB\"", got)
 	}
 	if o := m.observe(ctx, t); o.PendingRestart || o.Configured != (ha.Capacity{}) {
 		t.Errorf("after the restart: %+v", o)
@@ -134,7 +134,7 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	const duty = "SELECT concat_ws(' ', current_setting('primary_conninfo'), current_setting('primary_slot_name'), current_setting('wal_receiver_timeout'), current_setting('synchronous_standby_names'))"
 	was := standby.ask(ctx, t, duty)
 	if !strings.Contains(was, " 700ms ") {
-		t.Errorf("the duty is %s", was)
+		t.Errorf("the duty is %s; want the text \" 700ms \"", was)
 	}
 	for _, change := range []map[string]string{{"wal_receiver_timeout": "8s"}, {"work_mem": "7MB"}} {
 		_, err := standby.engine.SetParameters(ctx, standby.with(change))
@@ -155,7 +155,7 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	}
 	standby.follow(ctx, t, primary)
 	if got := standby.ask(ctx, t, "SELECT current_setting('work_mem') || ' ' || current_setting('shared_buffers')"); got != "9MB 17MB" {
-		t.Errorf("after the start: %s", got)
+		t.Errorf("after the start: %s; want \"9MB 17MB\"", got)
 	}
 	fresh := newMember(t, base, "m3")
 	if _, err := fresh.engine.SetParameters(ctx, fresh.with(map[string]string{"work_mem": "9MB"})); err != nil {
@@ -163,7 +163,7 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	}
 	testkit.Must(t, fresh.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 	if got := fresh.ask(ctx, t, "SHOW work_mem"); got != "9MB" {
-		t.Errorf("after the copy: %s", got)
+		t.Errorf("after the copy: %s; want \"9MB\"", got)
 	}
 }
 
@@ -295,7 +295,7 @@ func TestWrongPredictionBlocksNoChange(t *testing.T) {
 	ctx, m := newPrimary(t)
 	next := m.with(map[string]string{"ssl_min_protocol_version": "TLSv1.3", "ssl_max_protocol_version": "TLSv1.2"})
 	if _, _, err := m.engine.Review(ctx, next, m.cfg.Access, nil); err != nil {
-		t.Errorf("Review without TLS: %v", err)
+		t.Errorf("Review without TLS: %v; want no error", err)
 	}
 	next["max_connections"] = "3"
 	if _, _, err := m.engine.Review(ctx, next, m.cfg.Access, nil); err == nil || !strings.Contains(err.Error(), "3 reserved connections") {

@@ -54,7 +54,7 @@ func TestAskPeer(t *testing.T) {
 		t.Errorf("%s sessions of one asker", got)
 	}
 	if err := asks(t, m.engine, s.Upstream(), limit); err == nil || !strings.Contains(err.Error(), "standby") {
-		t.Errorf("a standby: %v", err)
+		t.Errorf("a standby: %v; want an error with \"standby\"", err)
 	}
 
 	testkit.Must(t, m.Freeze())
@@ -98,7 +98,7 @@ func TestAskPeerThatDoesNotRespond(t *testing.T) {
 		eventually(testContext(t), t, func() bool { return mute.Open.Load() == 0 })
 	}
 	if n := mute.Most.Load(); n != 1 {
-		t.Errorf("%d connections at a time", n)
+		t.Errorf("%d connections at a time; want 1", n)
 	}
 }
 
@@ -119,7 +119,7 @@ func TestAskRefusal(t *testing.T) {
 	not := func(what string) {
 		t.Helper()
 		if _, err := refused(500 * time.Millisecond); err == nil {
-			t.Errorf("%s: counts as a refusal", what)
+			t.Errorf("%s: counts as a refusal; want an error", what)
 		}
 	}
 	not("a server that does not run")

@@ -106,7 +106,7 @@ func TestReadersDoNotDelayAPromotion(t *testing.T) {
 			testkit.Must(t, heir.engine.Promote(short, ha.PromoteSpec{Term: 2}))
 			t.Logf("promoted after %v", time.Since(began))
 			if got := heir.ask(ctx, t, "SELECT to_regclass('last')::text || (SELECT count(*) FROM rows)"); got != "last0" {
-				t.Errorf("after the promotion: %q", got)
+				t.Errorf("after the promotion: %q; want \"last0\"", got)
 			}
 			if err := run(ctx, bystander, "SELECT 1"); err != nil {
 				t.Errorf("a session that was not in the way: %v", err)

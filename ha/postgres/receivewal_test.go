@@ -78,7 +78,7 @@ func TestArchiveByStreaming(t *testing.T) {
 		r.byHand(ctx, t)
 		eventually(ctx, t, func() bool { return r.observe(ctx, t).Writable })
 		if got := r.ask(ctx, t, "SELECT string_agg(key, ' ' ORDER BY key) FROM rows"); got != "a0 a1 b0 b1" {
-			t.Errorf("restored by %s: %q", name, got)
+			t.Errorf("restored by %s: %q; want \"a0 a1 b0 b1\"", name, got)
 		}
 		testkit.Must(t, r.engine.Stop(ctx, ha.StopImmediate))
 	}

@@ -114,13 +114,13 @@ func TestReinitKeepsForeignData(t *testing.T) {
 		})
 		f.until("m-3 is fenced", func() bool { return f.report("m-3").Status.State == ha.StateFenced })
 		if _, err := f.admin.Reinit(f.ctx, "m-3", false); err == nil || !strings.Contains(err.Error(), "only copy") {
-			t.Errorf("reinit without force: %v", err)
+			t.Errorf("reinit without force: %v; want an error with \"only copy\"", err)
 		}
 		_, err := f.admin.Reinit(f.ctx, "m-3", true)
 		testkit.Must(t, err)
 		f.arrives("m-1", "m-3")
 		if kept, err := filepath.Glob(m.cfg.DataDir + ".run/replaced-*/" + keep); len(kept) != 1 {
-			t.Errorf("%s was kept in %v, %v", keep, kept, err)
+			t.Errorf("%s was kept in %v, %v; want len(kept) = 1", keep, kept, err)
 		}
 	}
 }

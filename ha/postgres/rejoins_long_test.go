@@ -83,7 +83,7 @@ func TestBlockedReplay(t *testing.T) {
 	}
 	standby.exec(ctx, t, "SELECT pg_wal_replay_resume()")
 	if o := standby.observe(ctx, t); o.Unfit != "" {
-		t.Errorf("resumed: %+v", o)
+		t.Errorf("resumed: %+v; want o.Unfit = \"\"", o)
 	}
 	if o := late.observe(ctx, t); o.Unfit != "recovery_min_apply_delay is 1h" || o.ProblemCode != cause.ReplayDelayed || !o.Streaming {
 		t.Errorf("delayed: %+v", o)
@@ -160,12 +160,12 @@ func TestRemovedWALCausesACopy(t *testing.T) {
 	testkit.Must(t, primary.Write(ctx, "after"))
 	const lost = "SELECT coalesce(max(wal_status), 'none') FROM pg_replication_slots"
 	if got := primary.ask(ctx, t, lost); got != "lost" {
-		t.Fatalf("the slot is %s", got)
+		t.Fatalf("the slot is %s; want \"lost\"", got)
 	}
 	testkit.Must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
 	spec := ha.RejoinSpec{Upstream: primary.Upstream(), NoCopy: true}
 	if err := standby.engine.Rejoin(ctx, spec); err == nil || !strings.Contains(err.Error(), "has already been removed") {
-		t.Errorf("without a copy: %v", err)
+		t.Errorf("without a copy: %v; want an error with \"has already been removed\"", err)
 	}
 	spec.NoCopy = false
 	testkit.Must(t, standby.engine.Rejoin(ctx, spec))
@@ -428,11 +428,11 @@ func TestIdleSlotsAreBounded(t *testing.T) {
 	primary.exec(ctx, t, "SELECT pg_logical_emit_message(false, 'x', repeat('x', 3000000))")
 	testkit.Must(t, primary.engine.BoundSlots(ctx, 64<<20))
 	if got := primary.ask(ctx, t, slots); got != "gausskit_m2 gausskit_m3" {
-		t.Errorf("within the bound: %s", got)
+		t.Errorf("within the bound: %s; want \"gausskit_m2 gausskit_m3\"", got)
 	}
 	testkit.Must(t, primary.engine.BoundSlots(ctx, 2<<20))
 	if got := primary.ask(ctx, t, slots); got != "gausskit_m2" {
-		t.Errorf("above the bound: %s", got)
+		t.Errorf("above the bound: %s; want \"gausskit_m2\"", got)
 	}
 	testkit.Must(t, standby.engine.BoundSlots(ctx, 1))
 }
@@ -451,7 +451,7 @@ func TestStandbyCanCopyLogicalSlots(t *testing.T) {
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
 	if got := standby.ask(ctx, t, "SELECT current_setting('primary_conninfo')"); !strings.Contains(got, "dbname='postgres'") {
-		t.Errorf("primary_conninfo: %s", got)
+		t.Errorf("primary_conninfo: %s; want the text \"dbname='postgres'\"", got)
 	}
 	testkit.Must(t, standby.engine.Detach(ctx))
 	testkit.Must(t, standby.engine.Follow(ctx, primary.Upstream()))

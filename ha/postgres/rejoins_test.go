@@ -32,7 +32,7 @@ func TestDirectoryWithOtherFiles(t *testing.T) {
 	testkit.Must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, "notes.txt"), []byte("x"), 0o600))
 	want := m.cfg.DataDir + " holds no PostgreSQL database but contains notes.txt"
 	if o := m.observe(ctx, t); o.Data != ha.DataForeign || !strings.Contains(o.Problem, want) {
-		t.Errorf("observed: %+v", o)
+		t.Errorf("observed: %+v; want o.Data = DataForeign and the text %q", o, want)
 	}
 	for name, err := range map[string]error{
 		"start":  m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}),

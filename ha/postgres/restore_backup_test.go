@@ -72,7 +72,7 @@ func TestInitRestoresABackup(t *testing.T) {
 		m.start(ctx, t)
 		for key, want := range map[string]bool{"kept": true, "late0": c.late} {
 			if got, err := m.Has(ctx, key); err != nil || got != want {
-				t.Errorf("case %d: row %s exists: %v, %v", i, key, got, err)
+				t.Errorf("case %d: row %s exists: %v, %v; want %v and no error", i, key, got, err, want)
 			}
 		}
 		got := m.ask(ctx, t, "SELECT concat_ws(',', current_setting('archive_mode'), current_setting('restore_command'), subenabled) FROM pg_subscription")

@@ -95,7 +95,7 @@ func TestRestoreKeepsItsTarget(t *testing.T) {
 		signals("recovery.signal", signal)
 		for _, mode := range []ha.StartMode{ha.StartPrimary, ha.StartStandby} {
 			if err := r.engine.Start(ctx, ha.StartSpec{Mode: mode, Term: 1}); !errors.Is(err, postgres.ErrUnfinishedRestore) || !strings.Contains(err.Error(), "'before'") {
-				t.Errorf("%s, start as %v: %v", signal, mode, err)
+				t.Errorf("%s, start as %v: %v; want ErrUnfinishedRestore and the text \"'before'\"", signal, mode, err)
 			}
 		}
 		signals(signal, "recovery.signal")

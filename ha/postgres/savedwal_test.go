@@ -65,7 +65,7 @@ func TestRewindSavesWAL(t *testing.T) {
 	old, next := divergedBy(ctx, t, 25)
 	for range 2 {
 		if err := old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), Reviewer: refusing{}}); !errors.Is(err, ha.ErrDataAtRisk) {
-			t.Fatalf("refused rejoin: %v", err)
+			t.Fatalf("refused rejoin: %v; want ErrDataAtRisk", err)
 		}
 		if has, err := old.Has(ctx, "lost0"); err != nil || !has {
 			t.Fatalf("the data of a refused rejoin has changed: %v, %v", has, err)

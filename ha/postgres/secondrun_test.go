@@ -48,7 +48,7 @@ func TestSecondRunWithNewData(t *testing.T) {
 		return strings.Contains(err.Error(), why)
 	})
 	if !strings.Contains(err.Error(), "gausskit forget") {
-		t.Errorf("AwaitPrimary: %v", err)
+		t.Errorf("AwaitPrimary: %v; want the text \"gausskit forget\"", err)
 	}
 	testkit.Must(t, n.Close(ctx))
 	testkit.Must(t, admin.Forget(ctx, "c1"))

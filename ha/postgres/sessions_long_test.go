@@ -66,7 +66,7 @@ func TestDatabasePostgresIsDropped(t *testing.T) {
 			primary.execIn(ctx, t, "template1", "CREATE DATABASE other")
 			testkit.Must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
 			if v, text := primary.engine.WriteProbe(postgres.WriteProbeConfig{Slow: limit}).Check(ctx); v != ha.ProbeHealthy {
-				t.Errorf("write probe: %v %s", v, text)
+				t.Errorf("write probe: %v %s; want ProbeHealthy", v, text)
 			}
 			testkit.Must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
 			testkit.Must(t, primary.engine.Stop(ctx, ha.StopKill))

@@ -122,7 +122,7 @@ func TestLibpqEnvironmentIsIgnored(t *testing.T) {
 	}
 	testkit.Must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
 	if peers, err := standby.engine.FindSource(ctx, []string{primary.Upstream().Address}); err != nil || len(peers) != 1 {
-		t.Errorf("found %v, %v", peers, err)
+		t.Errorf("found %v, %v; want len(peers) = 1 and no error", peers, err)
 	}
 }
 

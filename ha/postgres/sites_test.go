@@ -168,7 +168,7 @@ func TestSiteTasks(t *testing.T) {
 	thaw()
 	asked := perform(t)(sdr.Failover(south, sdr.Lost("north")))
 	if !strings.Contains(asked, "two databases") || !strings.Contains(asked, "south lacked") {
-		t.Errorf("asked %q", asked)
+		t.Errorf("asked %q; want the text \"two databases\" and the text \"south lacked\"", asked)
 	}
 	lost := b.members[b.primary()].lacks(b.ctx, t, w)
 	t.Logf("RPO was %v; %d of %d rows are lost", before.RPO, len(lost), w.Len())
@@ -251,7 +251,7 @@ func TestFencedSiteKeepsItsWrites(t *testing.T) {
 		t.Errorf("north has lost %d rows", len(lost))
 	}
 	if asked := perform(t)(sdr.Return(south, north)); !strings.Contains(asked, "will be discarded") {
-		t.Errorf("the return asked %q", asked)
+		t.Errorf("the return asked %q; want the text \"will be discarded\"", asked)
 	}
 	b.reaches(a)
 }
@@ -275,7 +275,7 @@ func TestStartReplacesADatabase(t *testing.T) {
 	}
 	north, south := hasite.New(a.store, "north", "test"), hasite.New(b.store, "south", "test")
 	if asked := perform(t)(sdr.Start(north, south)); !strings.Contains(asked, "All data of south will be replaced") {
-		t.Errorf("asked %q", asked)
+		t.Errorf("asked %q; want the text \"All data of south will be replaced\"", asked)
 	}
 	a.reaches(b)
 	for name, m := range b.members {

@@ -181,7 +181,7 @@ func move(t *testing.T, from, to *site) {
 	plan, err := to.admin.Plan(to.ctx, order.Order())
 	testkit.Must(t, err)
 	if plan.Refused != "" || plan.Loss.Kind != ha.LossSafe {
-		t.Errorf("plan: %+v", plan)
+		t.Errorf("plan: %+v; want plan.Refused = \"\" and plan.Loss.Kind = LossSafe", plan)
 	}
 	_, err = to.admin.PromoteCluster(to.ctx, order)
 	testkit.Must(t, err)
@@ -194,7 +194,7 @@ func move(t *testing.T, from, to *site) {
 		t.Errorf("%s of %d acknowledged rows are there", has, len(acked))
 	}
 	if r := to.status().Reign; r.Loss.Kind != ha.LossSafe {
-		t.Errorf("on record: %v", r.Loss)
+		t.Errorf("on record: %v; want r.Loss.Kind = LossSafe", r.Loss)
 	}
 	from.follows("")
 	to.reaches(from)

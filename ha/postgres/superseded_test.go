@@ -27,7 +27,7 @@ func (s *site) superseded(by *site) {
 	}
 	for name, m := range s.members {
 		if err := m.Write(s.ctx, rowKey()); err == nil {
-			s.Errorf("%s/%s accepts writes", s.name, name)
+			s.Errorf("%s/%s accepts writes; want an error", s.name, name)
 		}
 	}
 }

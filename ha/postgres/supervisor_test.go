@@ -27,7 +27,7 @@ func TestUnitOfAProcess(t *testing.T) {
 	}
 	for mode, want := range map[string]bool{"control-group\n": true, "mixed\n": true, "process\n": false, "none\n": false, "\n": false} {
 		if got := postgres.EndsTheServer(mode); got != want {
-			t.Errorf("KillMode=%q: %v", mode, got)
+			t.Errorf("KillMode=%q: %v; want %v", mode, got, want)
 		}
 	}
 }

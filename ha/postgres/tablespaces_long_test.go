@@ -50,7 +50,7 @@ func TestInterruptedCopyWithATablespace(t *testing.T) {
 		t.Errorf("beside the primary: %v", err)
 	}
 	if got := primary.ask(ctx, t, "SELECT count(*)::text FROM big"); got != "100000" {
-		t.Fatalf("%s rows are left", got)
+		t.Fatalf("%s rows are left; want \"100000\"", got)
 	}
 
 	cmd := exec.CommandContext(ctx, "unshare", "-m", "--propagation", "private", "sh", "-c",
@@ -87,7 +87,7 @@ func copyElsewhere(t *testing.T, part []string) {
 	testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
 	m.streams(ctx, t)
 	if got := m.ask(ctx, t, "SELECT count(*)::text FROM big"); got != "100000" {
-		t.Errorf("%s rows have come", got)
+		t.Errorf("%s rows have come; want \"100000\"", got)
 	}
 }
 

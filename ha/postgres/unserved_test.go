@@ -88,7 +88,7 @@ func TestInterruptedInit(t *testing.T) {
 			mark, err := os.ReadFile(saved)
 			testkit.Must(t, err)
 			if o := m.observe(ctx, t); o.Data != ha.DataNone { // a server that initdb started may still be running
-				t.Errorf("being made: %+v", o)
+				t.Errorf("being made: %+v; want o.Data = DataNone", o)
 			}
 			cancel()
 			if err := <-done; !ha.Uncertain(err) {

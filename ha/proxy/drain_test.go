@@ -29,7 +29,7 @@ func TestOnlySessionsWithoutATransactionAreIdle(t *testing.T) {
 			cutoff = time.Now().Add(time.Second)
 		}
 		if got := s.idle(cutoff); got != c.want {
-			t.Errorf("%s: idle = %t", name, got)
+			t.Errorf("%s: idle = %t; want %v", name, got, c.want)
 		}
 	}
 }

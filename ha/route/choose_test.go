@@ -95,7 +95,7 @@ func TestReadsRotateDrainAndFallBack(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), drainTime+time.Second)
 		defer cancel()
 		if _, err := r.Await(ctx, Read); !errors.Is(err, ErrUnavailable) {
-			t.Errorf("without standbys: %v", err)
+			t.Errorf("without standbys: %v; want ErrUnavailable", err)
 		}
 		r.cfg.ReadFromPrimary = true
 		r.play("c!")

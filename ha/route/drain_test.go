@@ -24,7 +24,7 @@ func TestChangeOver(t *testing.T) {
 		"the successor announces its own change": {last: holding, now: Change{ID: "b"}, ready: true, want: true},
 	} {
 		if got := changeOver(c.last, c.age, c.now, c.ready); got != c.want {
-			t.Errorf("%s: changeOver = %t", name, got)
+			t.Errorf("%s: changeOver = %t; want %v", name, got, c.want)
 		}
 	}
 }

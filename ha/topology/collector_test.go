@@ -203,7 +203,7 @@ func TestUnidentifiedReplicaIsSearchedAgain(t *testing.T) {
 		c.servers["a:1"] = a
 		c.refresh("p")
 		if problems := Analyze(c.last, Thresholds{}); len(problems) != 1 || !strings.Contains(problems[0].Evidence, "a:1: connection refused") {
-			t.Errorf("problems: %+v", problems)
+			t.Errorf("problems: %+v; want len(problems) = 1 and the text \"a:1: connection refused\"", problems)
 		}
 		<-time.After(time.Minute)
 		c.refresh("p>a p")

@@ -48,7 +48,7 @@ func TestGTIDSetIsPrintedInCanonicalForm(t *testing.T) {
 func TestInvalidGTIDSetsAreRejected(t *testing.T) {
 	for _, text := range []string{"A", "A:0", "A:5-4", "A:1-", "A::1", "A:1:9x", "A:9223372036854775808", "x:1", "0-1", "0-1-2-3", "*-1-2", "4294967296-1-1", "A:1';"} {
 		if s, err := topology.ParseGTIDSet(withUUIDs(text)); err == nil {
-			t.Errorf("%q is accepted as %q", text, s)
+			t.Errorf("%q is accepted as %q; want an error", text, s)
 		}
 	}
 }
@@ -75,7 +75,7 @@ func TestMariaDBHistoriesAreComparedByServer(t *testing.T) {
 		}
 	}
 	if got := gtids(t, "0-1-42,0-3-50,2-1-7,A:1").Floor().String(); got != "0-*-50,2-*-7" {
-		t.Errorf("floor is %s", got)
+		t.Errorf("floor is %s; want \"0-*-50,2-*-7\"", got)
 	}
 }
 
@@ -84,7 +84,7 @@ func TestGTIDSetWrittenBy(t *testing.T) {
 		{"A:1:fix:2", "A"}: true, {"A:1,B:1", "A"}: false, {"0-4-21,1-4-2", "4"}: true, {"4-1-4", "4"}: false, {"0-*-4", "4"}: false,
 	} {
 		if got := gtids(t, text[0]).WrittenBy(withUUIDs(text[1])); got != want {
-			t.Errorf("%s written by %s: %v", text[0], text[1], got)
+			t.Errorf("%s written by %s: %v; want %v", text[0], text[1], got, want)
 		}
 	}
 }

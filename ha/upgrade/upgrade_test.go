@@ -322,7 +322,7 @@ func TestConversionNeedsItsPauseAndStandbys(t *testing.T) {
 		_ = upgrade.Run(ctx, p, nil) // interrupted during the conversion
 		pause, _ := ha.NewAdmin(w.Store, w.Cluster, "test").Plan(w.Context(), ha.Order{Kind: ha.OrderPause, Reason: "test", Force: true})
 		if !strings.Contains(pause.Refused, "--undo") {
-			w.Errorf("a forced pause: %+v", pause)
+			w.Errorf("a forced pause: %+v; want the text \"--undo\"", pause)
 		}
 		w.put("sessions/m2", nil)
 		w.put("sessions/m3", nil)

@@ -48,7 +48,7 @@ func TestLSNIsANumber(t *testing.T) {
 		t.Errorf("%s is %s behind %s", small, b, large)
 	}
 	if b := large.Behind(small); b != 0 {
-		t.Errorf("%s is %s behind %s", large, b, small)
+		t.Errorf("%s is %s behind %s; want 0", large, b, small)
 	}
 }
 
@@ -84,7 +84,7 @@ func FuzzParseLSN(f *testing.F) {
 		l, err := wal.ParseLSN(s)
 		if err != nil {
 			if l != 0 {
-				t.Fatalf("%q: %v with an error", s, l)
+				t.Fatalf("%q: %v with an error; want 0", s, l)
 			}
 			return
 		}

@@ -136,7 +136,7 @@ func TestArmFeedDisarm(t *testing.T) {
 		t.Fatalf("armed: %v, %v; set to %d, fed %d times, %s", span, err, d.timeout, d.fed, d.state(t))
 	}
 	if err := dev.Feed(ctx); err != nil || d.fed != 2 {
-		t.Errorf("fed: %v, %d times", err, d.fed)
+		t.Errorf("fed: %v, %d times; want d.fed = 2 and no error", err, d.fed)
 	}
 	if span, err := dev.Arm(ctx, 5*time.Second); err != nil || span != 5*time.Second || d.opened != 1 {
 		t.Errorf("armed anew: %v, %v, opened %d times", span, err, d.opened)
@@ -210,7 +210,7 @@ func TestDeviceOfACrashedRunIsDisarmed(t *testing.T) {
 	d, dev := newDog(t)
 	d.say("active")
 	if err := dev.Disarm(t.Context()); err != nil || d.state(t) != "inactive" || d.opened != 1 {
-		t.Errorf("disarmed: %v, %s, opened %d times", err, d.state(t), d.opened)
+		t.Errorf("disarmed: %v, %s, opened %d times; want d.state(t) = \"inactive\", d.opened = 1 and no error", err, d.state(t), d.opened)
 	}
 }
 
@@ -238,7 +238,7 @@ func TestUnstoppableDeviceIsFed(t *testing.T) {
 				before := fed()
 				<-time.After(9500 * time.Millisecond)
 				if n := fed() - before; n != 9 {
-					t.Errorf("fed %d times in 9.5 s", n)
+					t.Errorf("fed %d times in 9.5 s; want 9", n)
 				}
 				if err := dev.Feed(t.Context()); !errors.Is(err, watchdog.ErrNotArmed) {
 					t.Error(err)
@@ -290,7 +290,7 @@ func TestRegularFileIsRejected(t *testing.T) {
 	}
 	dev := watchdog.NewFake(path, "", watchdog.OpenDevice)
 	if _, err := dev.Arm(t.Context(), 2*time.Second); err == nil || !strings.Contains(err.Error(), "ioctl") {
-		t.Errorf("armed a plain file: %v", err)
+		t.Errorf("armed a plain file: %v; want an error with \"ioctl\"", err)
 	}
 	if text, err := os.ReadFile(path); err != nil || string(text) != "V" {
 		t.Errorf("plain file = %q, %v; want only the magic close character V", text, err)

@@ -35,7 +35,7 @@ func TestCopyMeter(t *testing.T) {
 		copyFor(9, 10*ha.MiB, "10% (100 of 1000 MiB), about 1m30s left")
 		copyFor(60, ha.MiB, "16% (160 of 1000 MiB), about 14m0s left") // only the recent speed counts
 		if logs.Len() != 3 {
-			t.Errorf("logged in 70 s: %v", logs.All())
+			t.Errorf("logged in 70 s: %v; want logs.Len() = 3", logs.All())
 		}
 		<-time.After(time.Minute)
 		copyFor(0, 0, "16% (160 of 1000 MiB)") // stalled

@@ -47,7 +47,7 @@ func TestInspectorWarnings(t *testing.T) {
 		found.Slots[0].Active = false
 		list := observeFor(1, 30*time.Second).Warnings.List()
 		if len(list) != 2 || !strings.Contains(list[0].Text, "no progress at 02") || !strings.Contains(list[1].Text, "cdc (inactive, 100 MiB)") {
-			t.Errorf("stalled: %v", list)
+			t.Errorf("stalled: %v; want len(list) = 2, the text \"no progress at 02\" and the text \"cdc (inactive, 100 MiB)\"", list)
 		}
 		if o := observeFor(2, 0); !o.Warnings.IsZero() {
 			t.Errorf("after a restart: %v", o.Warnings.List())

@@ -61,7 +61,7 @@ func TestRun(t *testing.T) {
 		t.Errorf("a secret is in %s", all)
 	}
 	if got, err := e.Run(t.Context(), "", plan.Command{Args: []string{"echo", "here"}}); err != nil || string(got.Stdout) != "here\n" {
-		t.Errorf("on this machine: %q, %v", got.Stdout, err)
+		t.Errorf("on this machine: %q, %v; want string(got.Stdout) = \"here\\n\" and no error", got.Stdout, err)
 	}
 }
 

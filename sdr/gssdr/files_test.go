@@ -32,7 +32,7 @@ func TestSteps(t *testing.T) {
 	}
 	for _, text := range []string{"check", "-1_check", "x_check", "2", "2_a\n3_b"} {
 		if got, err := gssdr.ParseStep(text); !errors.Is(err, gssdr.ErrInvalid) {
-			t.Errorf("%q is read as %+v, %v", text, got, err)
+			t.Errorf("%q is read as %+v, %v; want ErrInvalid", text, got, err)
 		}
 	}
 }
@@ -60,7 +60,7 @@ func TestStepNumbersIncrease(t *testing.T) {
 		t.Errorf("the files are %v", files)
 	}
 	if task, mode := gssdr.TaskSwitchoverStandby.Words(); task != "switchover" || mode != gssdr.ModeStandby {
-		t.Errorf("a switchover is -t %s -m %s", task, mode)
+		t.Errorf("a switchover is -t %s -m %s; want task = \"switchover\" and mode = ModeStandby", task, mode)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestStatus(t *testing.T) {
 		}
 	}
 	if s, err := gssdr.ParseStatus(""); s != gssdr.StatusNormal || err != nil {
-		t.Errorf("no status is %q, %v", s, err)
+		t.Errorf("no status is %q, %v; want s = StatusNormal and no error", s, err)
 	}
 	if _, err := gssdr.ParseStatus("archiv"); !errors.Is(err, gssdr.ErrInvalid) || !strings.HasSuffix(err.Error(), "perhaps archive") {
 		t.Errorf("half a word: %v", err)
@@ -90,7 +90,7 @@ func TestPercent(t *testing.T) {
 	}
 	for _, text := range []string{"101%", "30", "-1%", "%", "3 0%"} {
 		if p, err := gssdr.ParsePercent(text); err == nil {
-			t.Errorf("%q is read as %q", text, p)
+			t.Errorf("%q is read as %q; want an error", text, p)
 		}
 	}
 }
@@ -111,7 +111,7 @@ func TestTraceID(t *testing.T) {
 	}
 	for _, text := range []string{"", "cd7eef1a2c1f11ee92b208002716c96", "cd7eef1a2c1f11ee92b208002716c96fff", "gd7eef1a2c1f11ee92b208002716c96f"} {
 		if _, err := gssdr.ParseTraceID(text); !errors.Is(err, gssdr.ErrInvalid) {
-			t.Errorf("%q is an id: %v", text, err)
+			t.Errorf("%q is an id: %v; want ErrInvalid", text, err)
 		}
 	}
 	random, _ := gssdr.ParseTraceID("cd7eef1a2c1f41ee92b208002716c96f") // version 4
@@ -167,7 +167,7 @@ func TestFirstValueWins(t *testing.T) {
 	id, _ := gssdr.ParseTraceID(run)
 	saved, err := gssdr.ParseSaved("synchronous_commit,remote_apply," + run + "\nmost_available_sync,off," + run + "\nsynchronous_commit,on," + run + "\nmost")
 	if err != nil || len(saved) != 3 {
-		t.Fatalf("read %v, %v", saved, err)
+		t.Fatalf("read %v, %v; want len(saved) = 3 and no error", saved, err)
 	}
 	saved = saved.With(gssdr.Setting{Name: "synchronous_commit", Value: "off", Run: id}).With(gssdr.Setting{Name: "synchronous_standby_names", Value: "ANY 1(a,b)", Run: id})
 	want := "synchronous_commit,remote_apply," + run + "\nmost_available_sync,off," + run + "\nsynchronous_standby_names,ANY 1(a,b)," + run + "\n"
@@ -175,10 +175,10 @@ func TestFirstValueWins(t *testing.T) {
 		t.Errorf("written\n%s\nwant\n%s", saved, want)
 	}
 	if back, err := gssdr.ParseSaved(want); err != nil || back.String() != want {
-		t.Errorf("comes back as %v, %v", back, err)
+		t.Errorf("comes back as %v, %v; want back.String() = %v and no error", back, err, want)
 	}
 	if _, err := gssdr.ParseSaved("synchronous_commit,on\n"); !errors.Is(err, gssdr.ErrInvalid) {
-		t.Errorf("a line without id: %v", err)
+		t.Errorf("a line without id: %v; want ErrInvalid", err)
 	}
 
 	keep, err := gssdr.ParseKeep("6001:128\n6002:256\n6001:16384\n6003:1")
@@ -195,7 +195,7 @@ func TestFirstValueWins(t *testing.T) {
 		t.Errorf("written %q", got)
 	}
 	if _, err := gssdr.ParseKeep("6001=128\n"); !errors.Is(err, gssdr.ErrInvalid) {
-		t.Errorf("another line: %v", err)
+		t.Errorf("another line: %v; want ErrInvalid", err)
 	}
 }
 

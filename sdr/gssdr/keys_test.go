@@ -51,7 +51,7 @@ func TestLoginMatchesAKnownVector(t *testing.T) {
 	k := knownKeys(t)
 	l, err := k.Open(knownText + "\n")
 	if err != nil || l.Name != "dr_user" || l.Password() != "oracle_4U" {
-		t.Errorf("opened %v, %v", l, err)
+		t.Errorf("opened %v, %v; want l.Name = \"dr_user\", l.Password() = \"oracle_4U\" and no error", l, err)
 	}
 	text, err := k.Seal(login(t, "dr_user", "oracle_4U"), bytes.NewReader([]byte("0123456789:;<=>?")))
 	if err != nil || text != knownText {
@@ -119,17 +119,17 @@ func TestDamagedKeysAreRejected(t *testing.T) {
 	}
 	for _, text := range []string{"", "x", knownText[:40], "AAAA"} {
 		if l, err := k.Open(text); !errors.Is(err, gssdr.ErrInvalid) {
-			t.Errorf("%q is %v, %v", text, l, err)
+			t.Errorf("%q is %v, %v; want ErrInvalid", text, l, err)
 		}
 	}
 	if _, err := (gssdr.Keys{}).Open(knownText); !errors.Is(err, gssdr.ErrOtherKeys) {
-		t.Errorf("no keys: %v", err)
+		t.Errorf("no keys: %v; want ErrOtherKeys", err)
 	}
 	if _, err := (gssdr.Keys{}).Seal(gssdr.Login{}, rand.Reader); !errors.Is(err, gssdr.ErrInvalid) {
-		t.Errorf("no keys: %v", err)
+		t.Errorf("no keys: %v; want ErrInvalid", err)
 	}
 	if _, err := k.Seal(gssdr.Login{}, strings.NewReader("short")); !errors.Is(err, io.ErrUnexpectedEOF) {
-		t.Errorf("no chance: %v", err)
+		t.Errorf("no chance: %v; want ErrUnexpectedEOF", err)
 	}
 }
 

@@ -57,7 +57,7 @@ result:
 	for _, bad := range []string{"", "{}", "{'hadr_cluster_stat': 'archive'}", "{'ddr_cluster_stat': 'x', 'ddr_failover_stat': '', 'ddr_switchover_stat': ''}",
 		strings.Replace(gssdr.Answer{Status: gssdr.StatusArchive}.String(), "'RPO': ''", "'RPO': '-1'", 1)} {
 		if a, err := gssdr.ParseAnswer(bad); !errors.Is(err, gssdr.ErrInvalid) {
-			t.Errorf("%q is %+v, %v", bad, a, err)
+			t.Errorf("%q is %+v, %v; want ErrInvalid", bad, a, err)
 		}
 	}
 }

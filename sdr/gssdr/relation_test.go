@@ -243,7 +243,7 @@ func TestLargeFilesAreHandledQuickly(t *testing.T) {
 		t.Errorf("a file above the limit: %v", err)
 	}
 	if _, err := gssdr.ParseJSON("", []byte(strings.Repeat("[", 1000))); err == nil || !strings.Contains(err.Error(), "nested too deeply") {
-		t.Errorf("a deep file: %v", err)
+		t.Errorf("a deep file: %v; want an error with \"nested too deeply\"", err)
 	}
 }
 

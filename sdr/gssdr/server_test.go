@@ -105,7 +105,7 @@ func TestConnectRejectsInvalidInput(t *testing.T) {
 		}
 	}
 	if _, err := (gssdr.Relation{}).Connect(gssdr.SDR, netip.Addr{}, replconn.Settings{}); !errors.Is(err, gssdr.ErrInvalid) {
-		t.Errorf("no relation: %v", err)
+		t.Errorf("no relation: %v; want ErrInvalid", err)
 	}
 }
 

@@ -76,7 +76,7 @@ func TestLossOfADeadSite(t *testing.T) {
 	}
 	l.await(l.north, func(st ha.ClusterStatus) bool { return st.Source.Main != "" && st.Source.Has != 0 })
 	if asked := l.run(sdr.Return(l.south, l.north)); len(asked) != 1 || !strings.Contains(asked[0], "will be discarded") {
-		t.Errorf("the return asked %q", asked)
+		t.Errorf("the return asked %q; want len(asked) = 1 and the text \"will be discarded\"", asked)
 	}
 }
 
@@ -128,7 +128,7 @@ func TestUnresponsiveSourceIsNotReportedAsWithoutPrimary(t *testing.T) {
 	north := ha.Source{Cluster: "north", Addresses: []string{l.servers.Server("north-1").Address()}} // never started
 	_, err := south.admin.FollowCluster(t.Context(), ha.FollowSpec{Source: north, Force: true, Replace: true})
 	if err == nil || !strings.Contains(err.Error(), "no server of north answers or accepts the login") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v; want an error with \"no server of north answers or accepts the login\"", err)
 	}
 }
 
@@ -186,7 +186,7 @@ func TestYieldedSiteKeepsItsWrites(t *testing.T) {
 		t.Fatal("north discarded the row without a question")
 	}
 	if asked := l.run(sdr.Return(l.south, l.north)); len(asked) != 1 {
-		t.Errorf("the return asked %q", asked)
+		t.Errorf("the return asked %q; want len(asked) = 1", asked)
 	}
 	if l.wants("south", "north"); slices.ContainsFunc(l.north.names, kept) {
 		t.Error("north still has the row after the return")

@@ -42,7 +42,7 @@ func TestFenceSetsNoSource(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := task.Runner().Run(t.Context()); !errors.Is(err, plan.ErrRefused) {
-				t.Fatalf("a return without confirmation: %v", err)
+				t.Fatalf("a return without confirmation: %v; want ErrRefused", err)
 			}
 			l.returns(l.north, l.south)
 

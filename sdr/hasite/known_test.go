@@ -76,7 +76,7 @@ func TestServersAreReplaced(t *testing.T) {
 		}
 		asked := l.run(sdr.Failover(l.south, sdr.Lost("north")))
 		if len(asked) != 1 {
-			t.Errorf("asked %q", asked)
+			t.Errorf("asked %q; want len(asked) = 1", asked)
 		}
 		l.returns(l.north, l.south)
 	})

@@ -34,7 +34,7 @@ func TestFailoverOfHalfASite(t *testing.T) {
 		l.servers.Server(primary).Kill()
 		asked := l.run(sdr.Failover(l.south, l.north))
 		if len(asked) != 1 || !strings.Contains(asked[0], "south lacked") {
-			t.Errorf("asked %q", asked)
+			t.Errorf("asked %q; want len(asked) = 1 and the text \"south lacked\"", asked)
 		}
 		if l.writable(l.north) || !l.writable(l.south) {
 			t.Error("the wrong site accepts writes")
@@ -99,7 +99,7 @@ func TestFailoverOfHalfASite(t *testing.T) {
 		l, primary := related(t)
 		asked := l.run(sdr.Failover(l.south, sdr.Lost("north")))
 		if len(asked) != 1 || !strings.Contains(asked[0], "two databases") {
-			t.Errorf("asked %q", asked)
+			t.Errorf("asked %q; want len(asked) = 1 and the text \"two databases\"", asked)
 		}
 		l.returns(l.north, l.south)
 		if l.servers.Server(primary).Writable() {

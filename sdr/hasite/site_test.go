@@ -196,7 +196,7 @@ func TestDisasterRecoveryLifecycle(t *testing.T) {
 		t.Errorf("a copy of the other site has nothing to lose, and was asked %q", asked)
 	}
 	if st := l.wants("north", "south"); len(st.Alarms) != 0 {
-		t.Errorf("alarms: %q", st.Alarms)
+		t.Errorf("alarms: %q; want len(st.Alarms) = 0", st.Alarms)
 	}
 
 	stopWriting := l.write()
@@ -208,7 +208,7 @@ func TestDisasterRecoveryLifecycle(t *testing.T) {
 
 	asked := l.run(sdr.Failover(l.south, l.north))
 	if len(asked) != 1 || !strings.Contains(asked[0], "south lacked") {
-		t.Errorf("asked %q", asked)
+		t.Errorf("asked %q; want len(asked) = 1 and the text \"south lacked\"", asked)
 	}
 	l.run(sdr.Return(l.south, l.north))
 	l.wants("south", "north")
@@ -278,9 +278,9 @@ func TestForgetRemovesTaskRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left, err := l.south.store.Load(t.Context(), ""); err != nil || len(left.Entries) != 0 {
-		t.Errorf("left: %v, %v", left.Entries, err)
+		t.Errorf("left: %v, %v; want len(left.Entries) = 0 and no error", left.Entries, err)
 	}
 	if _, err := l.south.Look(t.Context()); !errors.Is(err, sdr.ErrUnseen) {
-		t.Errorf("look at nothing: %v", err)
+		t.Errorf("look at nothing: %v; want ErrUnseen", err)
 	}
 }

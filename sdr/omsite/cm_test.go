@@ -143,7 +143,7 @@ func TestKilledBetweenTwoFiles(t *testing.T) {
 					ctx, cancel := context.WithCancelCause(t.Context())
 					w.cancel = cancel
 					if err := w.runner(do).Run(ctx); !errors.Is(err, errKilled) {
-						t.Fatalf("command %d: %v", at, err)
+						t.Fatalf("command %d: %v; want errKilled", at, err)
 					}
 					w.dead, w.stop, w.Now = false, nil, w.Now+staleAfter+1
 					if w.run(do); w.ends() != whole.ends() {

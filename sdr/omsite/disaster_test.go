@@ -130,7 +130,7 @@ func TestFailoverWithSilentMachines(t *testing.T) {
 			w := begin.copy(t)
 			w.powerOff(dead...)
 			if err := w.runner(failover).Run(t.Context()); err != nil {
-				t.Errorf("without %v: %v", dead, err)
+				t.Errorf("without %v: %v; want no error", dead, err)
 			}
 			w.wantPrimaryIn("south", fmt.Sprint("without ", dead))
 			if w.Waited > time.Minute {
@@ -193,7 +193,7 @@ func TestMachineLostAfterConfirmation(t *testing.T) {
 			return true, nil
 		}
 		if err := r.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "n1 became unreachable after") {
-			t.Fatalf("got %v", err)
+			t.Fatalf("got %v; want an error with \"n1 became unreachable after\"", err)
 		}
 		w.powerOff("n1")
 		w.run(failover)
@@ -341,7 +341,7 @@ func TestReleasedTasksCanBeResumed(t *testing.T) {
 	}
 	const want = "0513 679d 9161 32d8 bf70 ad3e 7043 f61e 32d8 e70e abe9 0f32 05d1 7715 664a 3120 5ce7 0799 2fad 664a 8735 3a89 2f98 cb96 664a 226a a307 e9ac 0f42 664a"
 	if text := strings.Join(got, " "); text != want {
-		t.Errorf("got %s", text)
+		t.Errorf("got %s; want %v", text, want)
 	}
 }
 

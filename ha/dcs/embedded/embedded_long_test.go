@@ -265,7 +265,7 @@ func TestStoreIsRecoveredFromASnapshot(t *testing.T) {
 	recoverOnFirst := func(snapshot []byte) {
 		c.await("no leader", func(r *control.Report) bool { return r.Leader == "" && r.Node("m1").Role != control.RoleUnreachable })
 		if err := c.client.Recover(t.Context(), first, []byte("not a snapshot")); !errors.Is(err, control.ErrRefused) {
-			t.Fatalf("recovery from garbage: %v", err)
+			t.Fatalf("recovery from garbage: %v; want ErrRefused", err)
 		}
 		// A concurrent request may find the node restarting, but must not fail inside it.
 		results := make(chan error, 3)

@@ -209,7 +209,7 @@ func TestEveryPortNeedsACertificateOfTheStore(t *testing.T) {
 	client, err := control.NewClient(stranger)
 	testkit.Must(t, err)
 	if status := client.Status(t.Context(), p); !strings.Contains(status.Problem, "different secret") {
-		t.Errorf("with a wrong secret: %+v", status)
+		t.Errorf("with a wrong secret: %+v; want the text \"different secret\"", status)
 	}
 }
 
@@ -219,6 +219,6 @@ func TestLaunchReportsABusyPort(t *testing.T) {
 	testkit.Must(t, err)
 	defer l.Close()
 	if _, err := embedded.Helper().Launch(t.Context(), c.configs[0], nil); err == nil || !strings.Contains(err.Error(), "address already in use") {
-		t.Errorf("Launch: %v", err)
+		t.Errorf("Launch: %v; want an error with \"address already in use\"", err)
 	}
 }

@@ -57,7 +57,7 @@ func TestValidateNamesAllProblems(t *testing.T) {
 		t.Errorf("Open: %v, want the same error", openErr)
 	}
 	if _, err := etcd.Open(t.Context(), etcd.Config{}); err == nil || !strings.Contains(err.Error(), "Endpoints: at least one address is required") {
-		t.Errorf("empty Config: %v", err)
+		t.Errorf("empty Config: %v; want an error with \"Endpoints: at least one address is required\"", err)
 	}
 }
 
@@ -68,7 +68,7 @@ func TestValidateAcceptsValidConfigs(t *testing.T) {
 		{Endpoints: []string{"https://a:2379", "https://b:2379/"}, User: "m1", Password: "secret", Prefix: "/gausskit/c1"},
 	} {
 		if err := cfg.Validate(); err != nil {
-			t.Errorf("Validate rejects %+v: %v", cfg, err)
+			t.Errorf("Validate rejects %+v: %v; want no error", cfg, err)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func TestPulse(t *testing.T) {
 				p.beat(ask)             // must not restart a check that has ended
 				time.Sleep(time.Minute) // virtual time
 				if len(events) != 0 {
-					t.Errorf("after the end: %v", <-events)
+					t.Errorf("after the end: %v; want len(events) = 0", <-events)
 				}
 			})
 		})

@@ -48,7 +48,7 @@ func TestErrorDoesNotHideASnapshot(t *testing.T) {
 				}
 			}
 			if len(w.out) != 0 {
-				t.Errorf("one more update: %+v", <-w.out)
+				t.Errorf("one more update: %+v; want len(w.out) = 0", <-w.out)
 			}
 		})
 	}

@@ -55,14 +55,14 @@ func TestEdit(t *testing.T) {
 		t.Errorf("file after Edit = %q, want the comment kept and port = 26000", got)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o640 {
-		t.Errorf("mode %v, %v", info.Mode(), err)
+		t.Errorf("mode %v, %v; want info.Mode().Perm() = 0o640 and no error", info.Mode(), err)
 	}
 	if lock := content(t, path+".lock"); lock != strings.Repeat("\x00", 1024) {
 		t.Errorf("lock file of %d bytes: gs_guc would call it damaged", len(lock))
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil || len(entries) != 2 {
-		t.Errorf("left behind: %v, %v", entries, err)
+		t.Errorf("left behind: %v, %v; want len(entries) = 2 and no error", entries, err)
 	}
 }
 
@@ -124,7 +124,7 @@ func TestRejectedEditChangesNothing(t *testing.T) {
 		t.Error(err)
 	}
 	if err := conf.Edit(t.Context(), filepath.Join(dir, "none.conf"), set("a", "2")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("no file: %v", err)
+		t.Errorf("no file: %v; want ErrNotExist", err)
 	}
 }
 
@@ -140,7 +140,7 @@ func TestEditWaitsForTheLock(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := conf.Edit(ctx, path, set("a", "2")); !errors.Is(err, conf.ErrLocked) || !errors.Is(err, context.Canceled) {
-		t.Errorf("error %v", err)
+		t.Errorf("error %v; want ErrLocked and Canceled", err)
 	}
 	done := make(chan error)
 	go func() { done <- conf.Edit(t.Context(), path, set("a", "3")) }()

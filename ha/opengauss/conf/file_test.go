@@ -182,7 +182,7 @@ func TestSetRejectsInvalidSettings(t *testing.T) {
 	} {
 		f := conf.Parse("f", text)
 		if err := f.Set(c.name, c.value); !errors.Is(err, conf.ErrInvalid) {
-			t.Errorf("Set(%q, %.20q): %v", c.name, c.value, err)
+			t.Errorf("Set(%q, %.20q): %v; want ErrInvalid", c.name, c.value, err)
 		}
 		if f.String() != text {
 			t.Errorf("Set(%q, %.20q) changed the file: %q", c.name, c.value, f)
@@ -226,7 +226,7 @@ func TestIncludes(t *testing.T) {
 	want := []string{"/d/postgresql.conf:1 a=1", "/d/postgresql.conf:2 b=1", "/d/sub/more.conf:1 b=2",
 		"/d/sub/more.conf:2 c=2", "/d/sub/deep.conf:1 D=3", "/d/postgresql.conf:4 c=1"}
 	if !slices.Equal(order, want) {
-		t.Errorf("order %q", order)
+		t.Errorf("order %q; want %v", order, want)
 	}
 	if e := c.Effective(); e["b"] != "2" || e["c"] != "1" || e["d"] != "3" || len(e) != 4 {
 		t.Errorf("effective %v", e)
@@ -235,7 +235,7 @@ func TestIncludes(t *testing.T) {
 		t.Errorf("Get(\"B\") = %+v, want the setting in /d/sub/more.conf", s)
 	}
 	if n := len(slices.Collect(c.Files())); n != 3 {
-		t.Errorf("%d files", n)
+		t.Errorf("%d files; want 3", n)
 	}
 	for name, m := range map[string]map[string]string{
 		"missing":         {"/f": "include 'x'\n"},
@@ -255,7 +255,7 @@ func TestIncludes(t *testing.T) {
 func TestQuote(t *testing.T) {
 	for value, want := range map[string]string{"": "''", "a": "'a'", "it's": "'it''s'", `a\b`: `'a\\b'`} {
 		if got, err := conf.Quote(value); err != nil || got != want {
-			t.Errorf("Quote(%q) = %s, %v", value, got, err)
+			t.Errorf("Quote(%q) = %s, %v; want %v and no error", value, got, err, want)
 		}
 	}
 }

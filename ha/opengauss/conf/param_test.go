@@ -73,7 +73,7 @@ func TestTableOfParams(t *testing.T) {
 		}
 		last = p.Name
 		if err := p.Check(p.Default); err != nil {
-			t.Errorf("default: %v", err)
+			t.Errorf("default: %v; want no error", err)
 		}
 		if p.Releases() == 0 {
 			t.Errorf("%s: no release knows it", p.Name)

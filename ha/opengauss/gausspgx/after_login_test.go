@@ -44,15 +44,15 @@ func useFeatures(t *testing.T, conn *pgx.Conn, s *server) {
 	var text string
 	for range 2 { // the second run uses the statement cache
 		if err := conn.QueryRow(ctx, "select $1::text", "grüße").Scan(&text); err != nil || text != "grüße" {
-			t.Errorf("prepared: %q, %v", text, err)
+			t.Errorf("prepared: %q, %v; want text = \"grüße\" and no error", text, err)
 		}
 	}
 	if err := conn.QueryRow(ctx, "select 1", pgx.QueryExecModeSimpleProtocol).Scan(&text); err != nil || text != "1" {
-		t.Errorf("simple protocol: %q, %v", text, err)
+		t.Errorf("simple protocol: %q, %v; want text = \"1\" and no error", text, err)
 	}
 	var xid uint64
 	if err := conn.QueryRow(ctx, "select xid").Scan(&xid); err != nil || xid != math.MaxUint64 {
-		t.Errorf("xid %d, %v", xid, err)
+		t.Errorf("xid %d, %v; want xid = MaxUint64 and no error", xid, err)
 	}
 	batch := &pgx.Batch{}
 	batch.Queue("select $1::text", "a")
@@ -77,14 +77,14 @@ func useFeatures(t *testing.T, conn *pgx.Conn, s *server) {
 	}
 	var out bytes.Buffer
 	if tag, err := conn.PgConn().CopyTo(ctx, &out, "copy rows to stdout"); err != nil || tag.RowsAffected() != 2 || out.String() != "1\n2\n" {
-		t.Errorf("COPY out: %q, %v, %v", out.String(), tag, err)
+		t.Errorf("COPY out: %q, %v, %v; want tag.RowsAffected() = 2, out.String() = \"1\\n2\\n\" and no error", out.String(), tag, err)
 	}
 
 	// A cancel request uses a separate connection, without a login.
 	before, _ := s.seen()
 	result := conn.PgConn().Exec(ctx, "select pg_sleep(3600)")
 	if err := conn.PgConn().CancelRequest(ctx); err != nil {
-		t.Errorf("cancel: %v", err)
+		t.Errorf("cancel: %v; want no error", err)
 	}
 	if _, err := result.ReadAll(); !hasState("57014")(err) {
 		t.Errorf("cancelled statement: %v", err)

@@ -123,7 +123,7 @@ func run(t *testing.T, cmd *exec.Cmd) {
 		}
 		<-done
 		if err := cmd.Wait(); err != nil {
-			t.Errorf("server: %v", err)
+			t.Errorf("server: %v; want no error", err)
 		}
 	})
 	if !<-ready {
@@ -317,6 +317,6 @@ func usePostgres(t *testing.T, conn, observer *pgx.Conn) {
 		t.Fatal(err)
 	}
 	if note, err := conn.WaitForNotification(ctx); err != nil || note.Payload != "hello" {
-		t.Errorf("notification %+v, %v", note, err)
+		t.Errorf("notification %+v, %v; want note.Payload = \"hello\" and no error", note, err)
 	}
 }

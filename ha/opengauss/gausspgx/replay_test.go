@@ -141,7 +141,7 @@ func TestLoginAgainstCaptures(t *testing.T) {
 				t.Errorf("the error has the password: %v", err)
 			}
 			if err := <-result; err != nil {
-				t.Errorf("server: %v", err)
+				t.Errorf("server: %v; want no error", err)
 			}
 		})
 	}

@@ -363,7 +363,7 @@ func TestTwoMonitorsWithSeparateStoresAgree(t *testing.T) {
 			pass(10 * time.Second)
 			c := b.show()
 			if primaries := slices.DeleteFunc(c.Snapshot.Primaries(), (*topology.Member).Down); len(primaries) != 1 {
-				b.t.Fatalf("offset %v: %q", offset, b.log())
+				b.t.Fatalf("offset %v: %q; want len(primaries) = 1", offset, b.log())
 			}
 			b.expectTree(c.Primary, map[string]string{"db1:1": "db2:1", "db2:1": "db1:1"}[c.Primary])
 		})
@@ -406,7 +406,7 @@ func TestInvalidRequestsAreRejected(t *testing.T) {
 	inVirtualTime(t, func(b *bench) {
 		ctx, c, switchover := b.t.Context(), b.client, recovery.Request{Operation: recovery.Switchover}
 		if _, err := c.List(ctx); !errors.Is(err, monitor.ErrNotActive) {
-			b.t.Errorf("without a monitor: %v", err)
+			b.t.Errorf("without a monitor: %v; want ErrNotActive", err)
 		}
 		b.start(b.store)
 		plan, err := c.Plan(ctx, "db", switchover)

@@ -236,7 +236,7 @@ func TestErrorsHaveCodeAndAdvice(t *testing.T) {
 		}
 	})
 	if _, err := New(Config{Clients: []httpapi.Client{{Name: "a", Token: "short"}}}); !errors.Is(err, httpapi.ErrConfig) {
-		t.Errorf("a short token: %v", err)
+		t.Errorf("a short token: %v; want ErrConfig", err)
 	}
 }
 
@@ -256,14 +256,14 @@ func TestStandbyInstanceForwardsChanges(t *testing.T) {
 			return fmt.Sprint(b.send("GET /health", "").Code, b.send("GET /api/leader-check/503", "").Code, b.send("GET /api/routed-leader-check", "").Code)
 		}
 		if got := statuses(); got != "200 503 200" {
-			t.Errorf("checks of a standby: %s", got)
+			t.Errorf("checks of a standby: %s; want \"200 503 200\"", got)
 		}
 		if err := store.Close(); err != nil {
 			t.Fatal(err)
 		}
 		b.await("shop", "the store error", func(c monitor.Cluster) bool { return c.Up == 3 && b.monitor.Status().StoreError != "" })
 		if got := statuses(); got != "503 503 404" {
-			t.Errorf("checks without a store: %s", got)
+			t.Errorf("checks without a store: %s; want \"503 503 404\"", got)
 		}
 		if list := call[List](b, http.StatusOK, "GET /api/v1/clusters", ""); len(list.Clusters) != 1 || list.Monitor.Problem == "" {
 			t.Errorf("list without the store = %+v, want 1 cluster and a problem", list)

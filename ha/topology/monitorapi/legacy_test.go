@@ -181,14 +181,14 @@ func TestBrowsersCannotChangeByGet(t *testing.T) {
 			"Sec-Fetch-Site": "none", "Origin": "http://127.0.0.1", "Referer": "http://wiki.example/", "User-Agent": "Mozilla/5.0 (X11; Linux x86_64)",
 		} {
 			if w := b.send("GET"+path, "", "Authorization", basicAuth(), name, value); w.Code != http.StatusForbidden {
-				b.Errorf("%s: status %d", name, w.Code)
+				b.Errorf("%s: status %d; want StatusForbidden", name, w.Code)
 			}
 			if w := b.send("GET /api/clusters", "", "Authorization", basicAuth(), name, value); w.Code != http.StatusOK {
-				b.Errorf("a read with %s: status %d", name, w.Code)
+				b.Errorf("a read with %s: status %d; want StatusOK", name, w.Code)
 			}
 		}
 		if w := b.send("HEAD"+path, "", "Authorization", basicAuth()); w.Code != http.StatusMethodNotAllowed {
-			b.Errorf("HEAD: status %d", w.Code)
+			b.Errorf("HEAD: status %d; want StatusMethodNotAllowed", w.Code)
 		}
 		if w := b.send("GET"+path, ""); strings.Contains(w.Header().Get("WWW-Authenticate"), "Basic") {
 			b.Error("the challenge makes browsers save a password")

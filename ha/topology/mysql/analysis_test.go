@@ -274,7 +274,7 @@ func TestGroupReplicationIsShownAndNotChanged(t *testing.T) {
 		t.Errorf("parents %s, group %+v", b.parents(s), g)
 	}
 	if err := b.driver.Fence(b.ctx, topology.Member{Address: b.Servers[0].Address}); !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("fencing a group member: %v", err)
+		t.Errorf("fencing a group member: %v; want ErrUnsupported", err)
 	}
 	b.Servers[1].Kill()
 	b.expect("no-quorum@0 dead-group-member@1")

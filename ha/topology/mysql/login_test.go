@@ -59,7 +59,7 @@ func TestMistakesChangeNothingAndRevealNoPassword(t *testing.T) {
 		_, err := reader.Detach(b.ctx, b.member(1))
 		wantError(b.t, err, "Access denied")
 		if err := b.driver.Start(b.ctx, b.member(1)); !errors.Is(err, errors.ErrUnsupported) {
-			b.t.Errorf("start without a command: %v", err)
+			b.t.Errorf("start without a command: %v; want ErrUnsupported", err)
 		}
 		b.expect("")
 

@@ -40,7 +40,7 @@ func TestLoginIsReadFromAnOptionFile(t *testing.T) {
 	} {
 		l, err := New(Config{OptionFiles: []string{writeFile(t, filepath.Join(t.TempDir(), "my.cnf"), text)}}).login()
 		if err != nil || l.user != "u" || l.password != want {
-			t.Errorf("%q: user %q, password %q, %v", text, l.user, l.password, err)
+			t.Errorf("%q: user %q, password %q, %v; want l.user = \"u\", l.password = %v and no error", text, l.user, l.password, err, want)
 		}
 	}
 }
@@ -76,7 +76,7 @@ func TestOptionFileIncludesAndPrecedence(t *testing.T) {
 		t.Errorf("user %q, TLS required %v, %v", l.user, l.tlsRequired, err)
 	}
 	if l, err := New(Config{Credentials: topology.Credentials{User: "given"}}).login(); err != nil || l.user != "given" || l.password != "p" {
-		t.Errorf("user %q, password %q, %v", l.user, l.password, err)
+		t.Errorf("user %q, password %q, %v; want l.user = \"given\", l.password = \"p\" and no error", l.user, l.password, err)
 	}
 	if err := os.Chmod(path, 0o666); err != nil {
 		t.Fatal(err)

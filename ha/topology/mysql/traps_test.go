@@ -160,7 +160,7 @@ func TestFormerPrimaryWithExtraTransaction(t *testing.T) {
 		b.expect("multiple-primaries@0 errant-transactions@0 writable-at-start@1")
 
 		if err := b.driver.Rejoin(b.ctx, b.member(0), b.member(1)); !errors.Is(err, topology.ErrNeedsRebuild) {
-			b.t.Fatalf("rejoin: %v", err)
+			b.t.Fatalf("rejoin: %v; want ErrNeedsRebuild", err)
 		}
 		if b.refresh(); b.member(0).Writable || b.member(0).Upstream != nil || old.Value(countRows) != "4" {
 			b.t.Fatalf("the former primary is not fenced and intact: %+v", b.member(0))
@@ -170,7 +170,7 @@ func TestFormerPrimaryWithExtraTransaction(t *testing.T) {
 				b.t.Error("a restart has lifted the fence")
 			}
 		} else if err := b.driver.Rebuild(b.ctx, b.member(0), b.member(1)); !errors.Is(err, errors.ErrUnsupported) {
-			b.t.Errorf("rebuild without a command: %v", err)
+			b.t.Errorf("rebuild without a command: %v; want ErrUnsupported", err)
 		}
 		testkit.Must(b.t, b.withHosts().Rebuild(b.ctx, b.member(0), b.member(1)))
 		if b.Flavor == mysqltest.MariaDB {

@@ -250,7 +250,7 @@ func TestRealDCFGroup(t *testing.T) {
 		t.Errorf("group: %+v", g)
 	}
 	if err := l.driver.Fence(l.ctx(), leader); !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("fencing a group member: %v", err)
+		t.Errorf("fencing a group member: %v; want ErrUnsupported", err)
 	}
 	l.sh("gs_ctl setrunmode -D %s -x minority -v 1", l.name(leader.Address))
 	l.expect("minority-mode " + l.name(leader.Address))
@@ -270,7 +270,7 @@ func TestRealCluster(t *testing.T) {
 	wrong := l.login("viewer", "Wrong@12345")
 	for range 20 {
 		if _, err := wrong.Probe(l.ctx(), l.address("p")); topology.FailureOf(err) != topology.Denied {
-			t.Fatalf("wrong password: %v", err)
+			t.Fatalf("wrong password: %v; want topology.FailureOf(err) = Denied", err)
 		}
 	}
 	if _, err := l.login("viewer", password).Probe(l.ctx(), l.address("p")); err != nil {

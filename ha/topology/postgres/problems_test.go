@@ -161,7 +161,7 @@ func TestAccessProblemsAreReported(t *testing.T) {
 		t.Errorf("pg_monitor finds %d members", len(l.snapshot.Members))
 	}
 	if _, err := l.driver.Detach(l.ctx(), l.member(s1)); err == nil || !strings.Contains(err.Error(), "not a superuser") {
-		t.Errorf("Detach without rights: %v", err)
+		t.Errorf("Detach without rights: %v; want an error with \"not a superuser\"", err)
 	}
 
 	p.SQL("ALTER ROLE viewer PASSWORD 'changed'")

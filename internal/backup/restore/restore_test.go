@@ -192,7 +192,7 @@ func TestSkippedRestoreIsReported(t *testing.T) {
 	o := ha.Observation{Answers: true}
 	newJob(t, "true").Report(&o, map[string]string{"archive_command": "cp"})
 	if list := o.Warnings.List(); len(list) != 1 || list[0].Code != ha.AlarmRestoreSkipped {
-		t.Errorf("got the warnings %v", list)
+		t.Errorf("got the warnings %v; want len(list) = 1 and list[0].Code = AlarmRestoreSkipped", list)
 	}
 }
 

@@ -264,10 +264,10 @@ func TestPoolKeepsItsThreads(t *testing.T) {
 		t.Errorf("threads %v of process %d", f.tids, os.Getpid())
 	}
 	if _, err := pool.Call(t.Context(), dsscall.Call{Op: dsscall.OpStatus}); !errors.Is(err, dsscall.ErrClosed) {
-		t.Errorf("after Close: %v", err)
+		t.Errorf("after Close: %v; want ErrClosed", err)
 	}
 	if err := pool.Pin(t.Context(), func(dsscall.Caller) error { return nil }); !errors.Is(err, dsscall.ErrClosed) {
-		t.Errorf("after Close: %v", err)
+		t.Errorf("after Close: %v; want ErrClosed", err)
 	}
 }
 
@@ -324,7 +324,7 @@ func TestLateHandlesAreClosed(t *testing.T) {
 		return h.Pin(t.Context(), func(b dsscall.Caller) error {
 			r, err := b.Call(t.Context(), dsscall.Call{Op: dsscall.OpAllocated})
 			if r.N != 0 {
-				t.Errorf("%d handles are open", r.N)
+				t.Errorf("%d handles are open; want 0", r.N)
 			}
 			return err
 		})

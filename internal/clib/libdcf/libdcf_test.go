@@ -86,7 +86,7 @@ func TestEachSlotLoadsItsOwnCopy(t *testing.T) {
 		l, path := open(t, text, fmt.Sprintf("libdcf-%d.so", i))
 		all = append(all, l)
 		if _, err := libdcf.Open(path, false); !errors.Is(err, libdcf.ErrInUse) {
-			t.Errorf("opened twice: %v", err)
+			t.Errorf("opened twice: %v; want ErrInUse", err)
 		}
 	}
 	path := filepath.Join(t.TempDir(), "one-more.so")

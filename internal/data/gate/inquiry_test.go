@@ -215,7 +215,7 @@ func TestWALIsSavedFromTheEarliestFork(t *testing.T) {
 		q.Compared(gate.Comparison{Records: custody.Different, Fork: c.records})
 		known := ha.SavedWAL{Fork: c.histories}
 		if err := q.LowerFork(t.Context(), &known); err != nil || known.Fork != c.want {
-			t.Errorf("%+v: the fork is %d (%v)", c, known.Fork, err)
+			t.Errorf("%+v: the fork is %d (%v); want known.Fork = %v and no error", c, known.Fork, err, c.want)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func TestChoiceOfPrograms(t *testing.T) {
 		{1, 1, 2, false}, {2, 1, 2, true}, {1, 2, 1, true}, {2, 2, 1, false}, {2, 0, 2, true}, {2, 1, 3, true},
 	} {
 		if got := (Pin{Programs: c.pinned}).PrefersSecond(c.first, c.second); got != c.want {
-			t.Errorf("PrefersSecond = %v for %+v", got, c)
+			t.Errorf("PrefersSecond = %v for %+v; want %v", got, c, c.want)
 		}
 	}
 }

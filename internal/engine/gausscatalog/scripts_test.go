@@ -99,7 +99,7 @@ func TestUnusableScripts(t *testing.T) {
 		t.Error("an upgrade from 5.0.3 to 6.0 passes without the scripts of 5.0.3")
 	}
 	if err := CheckUndo(Span{92854, 92862}, t.TempDir()); err != nil {
-		t.Errorf("CheckUndo within a series: %v", err)
+		t.Errorf("CheckUndo within a series: %v; want no error", err)
 	}
 }
 

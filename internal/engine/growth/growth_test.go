@@ -41,7 +41,7 @@ func TestWatchCancelsOnlyHungWork(t *testing.T) {
 		hangs := time.Now()
 		<-ctx.Done()
 		if err := context.Cause(ctx); !errors.Is(err, growth.ErrStalled) {
-			t.Errorf("ended by %v", err)
+			t.Errorf("ended by %v; want ErrStalled", err)
 		}
 		if d := time.Since(hangs); d > quiet+quiet/20 {
 			t.Errorf("noticed after %v", d)
@@ -62,7 +62,7 @@ func TestStopEndsTheWatch(t *testing.T) {
 		stop()
 		stopped = true
 		if !errors.Is(context.Cause(ctx), context.Canceled) {
-			t.Errorf("ended by %v", context.Cause(ctx))
+			t.Errorf("ended by %v; want Canceled", context.Cause(ctx))
 		}
 		<-time.After(time.Hour) // virtual time
 	})

@@ -44,7 +44,7 @@ func TestStopPreemptsOtherOperations(t *testing.T) {
 	}()
 	<-ctx.Done()
 	if !errors.Is(context.Cause(ctx), postmaster.ErrSuperseded) {
-		t.Errorf("cause %v", context.Cause(ctx))
+		t.Errorf("cause %v; want ErrSuperseded", context.Cause(ctx))
 	}
 	leave()
 	(<-stopped)()
@@ -52,7 +52,7 @@ func TestStopPreemptsOtherOperations(t *testing.T) {
 		t.Errorf("what waited: %v", err)
 	}
 	if _, leave, err = g.Enter(t.Context()); err != nil {
-		t.Errorf("after the stop: %v", err)
+		t.Errorf("after the stop: %v; want no error", err)
 	} else {
 		leave()
 	}
@@ -69,7 +69,7 @@ func TestClaim(t *testing.T) {
 		t.Errorf("again %q, %v", again, err)
 	}
 	if _, err := b.Take(t.Context(), path, atomicfile.Owner{}); !errors.Is(err, postmaster.ErrHeld) {
-		t.Errorf("second: %v", err)
+		t.Errorf("second: %v; want ErrHeld", err)
 	}
 	if err := errors.Join(a.Release(), a.Release()); err != nil {
 		t.Error(err)

@@ -94,7 +94,7 @@ func TestStartDCFNode(t *testing.T) {
 	testkit.Must(t, err)
 	for _, pair := range []string{"DATA_PATH\x00" + dir, "DATA_FILE_SIZE\x0010", "ELECTION_TIMEOUT\x001"} {
 		if r := lib.Do(libdcf.Call{Op: libdcf.OpSetParam, Buf: []byte(pair + "\x00")}); r.Ret != 0 {
-			t.Fatalf("the library rejects %q: %s", pair, r.Text)
+			t.Fatalf("the library rejects %q: %s; want r.Ret = 0", pair, r.Text)
 		}
 	}
 	fmt.Println("library loaded")

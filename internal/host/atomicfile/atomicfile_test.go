@@ -35,7 +35,7 @@ func alone(t *testing.T, dir string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil || len(entries) != 1 {
-		t.Errorf("left: %v, %v", entries, err)
+		t.Errorf("left: %v, %v; want len(entries) = 1 and no error", entries, err)
 	}
 }
 

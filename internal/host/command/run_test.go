@@ -55,7 +55,7 @@ func TestRunReportsTheStatus(t *testing.T) {
 		}
 	}
 	if _, err := (command.Cmd{Path: "/nonexistent"}).Run(t.Context()); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a missing program: %v", err)
+		t.Errorf("a missing program: %v; want ErrNotExist", err)
 	}
 }
 

@@ -29,7 +29,7 @@ func TestWait(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := filelock.Try(second); !errors.Is(err, filelock.ErrHeld) {
-		t.Errorf("of a held lock: %v", err)
+		t.Errorf("of a held lock: %v; want ErrHeld", err)
 	}
 	cause := errors.New("enough")
 	ctx, cancel := context.WithCancelCause(t.Context())

@@ -45,7 +45,7 @@ func TestDatabasesOfOtherProxiesAreLeftAlone(t *testing.T) {
 	}{{"127.0.0.1", "127.0.0.1", true}, {"127.0.0.1", "127.0.0.2", false}, {"", " 127.0.0.2", true}, {"0.0.0.0", "203.0.113.9", false}, {"", "", false}} {
 		p := pooler{proxy: &net.TCPAddr{IP: net.ParseIP(c.listen)}}
 		if got := p.isProxy(c.host); got != c.want {
-			t.Errorf("a proxy on %q: isProxy(%q) = %t", c.listen, c.host, got)
+			t.Errorf("a proxy on %q: isProxy(%q) = %t; want %v", c.listen, c.host, got, c.want)
 		}
 	}
 }

@@ -144,7 +144,7 @@ func TestDCFMinority(t *testing.T) {
 	first.start("standby")
 	term := first.query().Paxos.Info.Term
 	if out := first.mustCtl("setrunmode", "-x", "minority", "-v", "1"); !strings.Contains(out.text, "Set run mode success!") {
-		t.Errorf("setrunmode: %s", out.text)
+		t.Errorf("setrunmode: %s; want the text \"Set run mode success!\"", out.text)
 	}
 	if got := leader(nodes[:]); got != first {
 		t.Fatalf("%s leads", got.name)
@@ -179,7 +179,7 @@ func TestOnlyDCFNodeLeadsButStaysAStandby(t *testing.T) {
 	})
 	nd.mustCtl("setrunmode", "-x", "minority", "-v", "1")
 	if q := nd.query(); q.HA.Role != ha.RoleStandby {
-		t.Errorf("role %v", q.HA.Role)
+		t.Errorf("role %v; want RoleStandby", q.HA.Role)
 	}
 }
 

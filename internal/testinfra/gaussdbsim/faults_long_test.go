@@ -46,7 +46,7 @@ func TestBadConfiguration(t *testing.T) {
 	n.append("no_such_guc = 1\n")
 	each(t, nodes, capture{"result/start.gs_ctl-start-bad-config.out", 1, 0, "gs_ctl start|-D|DIR|-M|primary"})
 	if out := n.ctl("query"); out.exit != 1 {
-		t.Errorf("query: exit %d", out.exit)
+		t.Errorf("query: exit %d; want 1", out.exit)
 	}
 }
 

@@ -10,6 +10,6 @@ import (
 
 func TestBadClusterMode(t *testing.T) {
 	if out := run(t, "gaussdb", "-D", t.TempDir(), "-z", "standby"); out.exit != 1 || !strings.Contains(out.err, "-z") {
-		t.Errorf("exit %d: %s", out.exit, out.err)
+		t.Errorf("exit %d: %s; want out.exit = 1 and the text \"-z\"", out.exit, out.err)
 	}
 }

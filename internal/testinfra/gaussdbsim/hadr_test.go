@@ -168,10 +168,10 @@ func TestMainStandbyAuthentication(t *testing.T) {
 		t.Fatal(err)
 	}
 	if out := files("Wrong_123"); out.Exit != 1 || !strings.Contains(out.Text, "Invalid username/password") {
-		t.Errorf("a wrong password: %+v", out)
+		t.Errorf("a wrong password: %+v; want out.Exit = 1 and the text \"Invalid username/password\"", out)
 	}
 	if out := files("Secret_12"); out.Exit != 0 {
-		t.Errorf("the right password: %+v", out)
+		t.Errorf("the right password: %+v; want out.Exit = 0", out)
 	}
 	hba(t, primary, "host replication nobody 10.1.2.3/32 trust\n")
 	if out := files("Wrong_123"); out.Exit != 0 {

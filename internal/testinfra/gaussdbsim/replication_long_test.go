@@ -110,7 +110,7 @@ func TestSwitchover(t *testing.T) {
 		t.Errorf("the old primary has another process")
 	}
 	if got := b.query().HA.Role; got != ha.RolePrimary {
-		t.Fatalf("target is %s", got)
+		t.Fatalf("target is %s; want RolePrimary", got)
 	}
 	if _, err := conn.Exec(t.Context(), "insert into t values (2, 'two')"); err == nil {
 		t.Errorf("a session survived the demotion")
@@ -140,7 +140,7 @@ func TestSwitchoverWithoutPrimary(t *testing.T) {
 		t.Errorf("exit %d, outcome %s\n%s", out.exit, res.Outcome, out.text)
 	}
 	if got := b.query().HA.Role; got != ha.RoleStandby {
-		t.Errorf("it became %s", got)
+		t.Errorf("it became %s; want RoleStandby", got)
 	}
 }
 
@@ -179,7 +179,7 @@ func TestBuildFromStandby(t *testing.T) {
 	}
 	out := c.mustCtl("querybuild")
 	if q, err := opengauss.ReadBuildQuery(out.exit, out.text); err != nil || q.State != opengauss.BuildCompleted {
-		t.Errorf("querybuild: %+v, %v", q, err)
+		t.Errorf("querybuild: %+v, %v; want q.State = BuildCompleted and no error", q, err)
 	}
 	c.start("standby")
 	c.follows()
@@ -196,7 +196,7 @@ func TestNotifyEndsThePendingState(t *testing.T) {
 	b.mustCtl("stop")
 	b.start("pending")
 	if q := b.query(); q.HA.Role != ha.RolePending || q.HA.State != opengauss.StateNeedRepair {
-		t.Errorf("pending: %+v", q)
+		t.Errorf("pending: %+v; want q.HA.Role = RolePending and q.HA.State = StateNeedRepair", q)
 	}
 	_, err := pgconn.Connect(t.Context(), b.dsn())
 	wantCode(t, err, "57P03")
@@ -206,7 +206,7 @@ func TestNotifyEndsThePendingState(t *testing.T) {
 	b.mustCtl("notify", "-M", "standby")
 	b.follows()
 	if out := b.ctl("notify", "-M", "standby"); out.exit != 1 {
-		t.Errorf("second notify: exit %d", out.exit)
+		t.Errorf("second notify: exit %d; want 1", out.exit)
 	}
 }
 
@@ -245,7 +245,7 @@ func TestSynchronousCommit(t *testing.T) {
 	})
 	mustRun(t, "gs_guc", "reload", "-D", a.dir, "-c", "most_available_sync=on")
 	if err := <-done; err != nil {
-		t.Errorf("released: %v", err)
+		t.Errorf("released: %v; want no error", err)
 	}
 	if got := a.number("select count(*) from t where id = 3"); got != 1 {
 		t.Errorf("released row is not there")
@@ -267,7 +267,7 @@ func TestDisableConn(t *testing.T) {
 	b.exec("select disable_conn('specify_connection', '0.0.0.0', 1)")
 	b.eventually("locked", func() bool { _, err := conn.Exec(t.Context(), lock); return err == nil })
 	if q := b.query(); q.HA.State != opengauss.StateNeedRepair {
-		t.Errorf("locked: %s", q.HA.State)
+		t.Errorf("locked: %s; want StateNeedRepair", q.HA.State)
 	}
 	conn.Close(context.Background())
 	b.kill()

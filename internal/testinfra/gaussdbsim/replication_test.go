@@ -36,7 +36,7 @@ func TestStandbyReplicatesFromThePrimary(t *testing.T) {
 
 	q := a.query()
 	if q.HA.Role != ha.RolePrimary || len(q.Senders) != 1 || q.Senders[0].SyncState != opengauss.SyncSync {
-		t.Errorf("primary: %+v", q)
+		t.Errorf("primary: %+v; want q.HA.Role = RolePrimary, len(q.Senders) = 1 and q.Senders[0].SyncState = SyncSync", q)
 	}
 	b.eventually("a standby that has replayed all", func() bool {
 		q, senders := b.query(), a.query().Senders

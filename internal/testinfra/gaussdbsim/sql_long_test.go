@@ -110,6 +110,6 @@ func TestInitialUserCannotLogInRemotely(t *testing.T) {
 	conn.Close(context.Background())
 	_, err = gausspgx.Connect(t.Context(), strings.Replace(dsn, password, "Wrong_123", 1))
 	if !errors.Is(err, gausspgx.ErrWrongPassword) {
-		t.Errorf("wrong password: %v", err)
+		t.Errorf("wrong password: %v; want ErrWrongPassword", err)
 	}
 }

@@ -35,11 +35,11 @@ func TestLogin(t *testing.T) {
 	}
 	_, err := gausspgx.Connect(t.Context(), strings.Replace(n.dsn(), password, "Wrong_123", 1))
 	if !errors.Is(err, gausspgx.ErrWrongPassword) {
-		t.Errorf("wrong password: %v", err)
+		t.Errorf("wrong password: %v; want ErrWrongPassword", err)
 	}
 	_, err = gausspgx.Connect(t.Context(), strings.Replace(n.dsn(), "user="+user, "user=nobody", 1))
 	if !errors.Is(err, gausspgx.ErrWrongPassword) {
-		t.Errorf("unknown user: %v", err)
+		t.Errorf("unknown user: %v; want ErrWrongPassword", err)
 	}
 	_, err = gausspgx.Connect(t.Context(), strings.Replace(n.dsn(), "dbname=postgres", "dbname=absent", 1))
 	wantCode(t, err, "3D000")
@@ -160,7 +160,7 @@ func TestTransactions(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := tx.Commit(ctx); err != nil || count(b) != 1 {
-		t.Errorf("commit: %v, %d rows", err, count(b))
+		t.Errorf("commit: %v, %d rows; want count(b) = 1 and no error", err, count(b))
 	}
 	if tx, err = a.Begin(ctx); err != nil {
 		t.Fatal(err)
@@ -169,7 +169,7 @@ func TestTransactions(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := tx.Rollback(ctx); err != nil || count(a) != 1 {
-		t.Errorf("rollback: %v, %d rows", err, count(a))
+		t.Errorf("rollback: %v, %d rows; want count(a) = 1 and no error", err, count(a))
 	}
 	// A batch is one transaction.
 	batch := &pgx.Batch{}
@@ -181,10 +181,10 @@ func TestTransactions(t *testing.T) {
 	// Test COPY in both directions.
 	rows := [][]any{{10, "ten"}, {11, nil}}
 	if n, err := a.CopyFrom(ctx, pgx.Identifier{"t"}, []string{"id", "v"}, pgx.CopyFromRows(rows)); err != nil || n != 2 {
-		t.Errorf("copy in: %d, %v", n, err)
+		t.Errorf("copy in: %d, %v; want n = 2 and no error", n, err)
 	}
 	var out strings.Builder
 	if _, err := a.PgConn().CopyTo(ctx, &out, "copy t(id, v) to stdout"); err != nil || !strings.Contains(out.String(), "10\tten\n11\t\\N\n") {
-		t.Errorf("copy out: %q, %v", out.String(), err)
+		t.Errorf("copy out: %q, %v; want the text \"10\\tten\\n11\\t\\\\N\\n\" and no error", out.String(), err)
 	}
 }

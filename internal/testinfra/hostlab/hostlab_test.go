@@ -285,7 +285,7 @@ func TestHostsCanBeUnplugged(t *testing.T) {
 	}
 	const soon, patience = 1, 30 // seconds; use the long timeout if the host should be reachable
 	if err := reach(patience); err != nil {
-		t.Errorf("plugged in: %v", err)
+		t.Errorf("plugged in: %v; want no error", err)
 	}
 	lan.Hosts[1].Unplug(t)
 	if reach(soon) == nil {
@@ -293,6 +293,6 @@ func TestHostsCanBeUnplugged(t *testing.T) {
 	}
 	lan.Hosts[1].Plug(t)
 	if err := reach(patience); err != nil {
-		t.Errorf("plugged in again: %v", err)
+		t.Errorf("plugged in again: %v; want no error", err)
 	}
 }

@@ -64,7 +64,7 @@ func TestPlantedBugsAreCaught(t *testing.T) {
 			out, err := cmd.CombinedOutput()
 			var exit *exec.ExitError
 			if err == nil {
-				t.Fatalf("the bug survived %s", where)
+				t.Fatalf("the bug survived %s; want an error", where)
 			}
 			if !errors.As(err, &exit) || exit.ExitCode() != 1 {
 				t.Fatalf("the simulator ended with %v, want exit status 1:\n%s", err, out)

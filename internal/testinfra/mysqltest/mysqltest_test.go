@@ -25,7 +25,7 @@ func TestCutStallsOnlyTheNamedTraffic(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
 		if err := app.PingContext(ctx); !errors.Is(err, context.DeadlineExceeded) {
-			t.Fatalf("ping through a cut: %v", err)
+			t.Fatalf("ping through a cut: %v; want DeadlineExceeded", err)
 		}
 
 		primary.Cut(mysqltest.Replicas)

@@ -84,7 +84,7 @@ func TestDerivedCredentialsNeverChange(t *testing.T) {
 	}
 	const want = "CN=gausskit store orders 7b12af332151e55c52a2796fb79f1809188c7cbc8db7b7a41e3eff0f16dd6142"
 	if got := authority("orders"); got != want {
-		t.Errorf("got %s", got)
+		t.Errorf("got %s; want %v", got, want)
 	}
 	if key := strings.Fields(want)[3]; strings.HasSuffix(authority("others"), key) {
 		t.Error("two clusters with one secret trust each other")

@@ -51,7 +51,7 @@ func TestSyncNames(t *testing.T) {
 	}
 	for _, bad := range []ha.SyncSet{{K: -1}, {K: 1, Members: members("A")}, {K: 1, Members: members(`a","b`)}} {
 		if text, err := pgconf.FormatSync(bad); err == nil {
-			t.Errorf("%+v became %q", bad, text)
+			t.Errorf("%+v became %q; want an error", bad, text)
 		}
 	}
 	// Commits must still wait if the synchronous set has fewer than K members.
@@ -70,7 +70,7 @@ func TestParseConf(t *testing.T) {
 	want := map[string]string{"port": "5433", "shared_buffers": "128MB", "listen_addresses": "*",
 		"a.b": "it's 'here' \\ A\n", "include_if_exists": "x.conf", "empty": ""}
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("got %q, %v; want %v and no error", got, err, want)
 	}
 	for text, part := range map[string]string{
 		"port": "line 1: setting port has no value", "x = 'a": "closing quote", "x = a b": "after the value", "\n= 3": "line 2", "x = # c": "no value",

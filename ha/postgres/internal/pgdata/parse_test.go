@@ -142,7 +142,7 @@ func TestHistory(t *testing.T) {
 	got, err := pgformat.ParseHistory("1\t0/3000148\tno recovery target specified\n\n# comment\n2\t1/5000000\tat some point\n")
 	want := []pgdata.Branch{{TLI: 1, End: 0x3000148}, {TLI: 2, End: 0x1_05000000}}
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("got %v, %v", got, err)
+		t.Errorf("got %v, %v; want %v and no error", got, err, want)
 	}
 	for text, part := range map[string]string{
 		"1": "line 1", "x 0/1 r": "timeline \"x\"", "1 0-1 r": "LSN", "2 0/1 r\n1 0/2 r": "not after", "0 0/1 r": "timeline",

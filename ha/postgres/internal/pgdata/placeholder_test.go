@@ -25,7 +25,7 @@ func TestHistoryOfAnAncestor(t *testing.T) {
 		first: false, "what is this\n": false, "1\t0/1\tleft out\n": true,
 	} {
 		if got := pgdata.IsPlaceholder(text); got != want {
-			t.Errorf("%q is a placeholder: %v", text, got)
+			t.Errorf("%q is a placeholder: %v; want %v", text, got, want)
 		}
 	}
 }

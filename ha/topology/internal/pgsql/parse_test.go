@@ -66,7 +66,7 @@ func TestPasswordFile(t *testing.T) {
 		}
 		for host, want := range map[string]string{"db1": `a:b\ `, "::1": "six", "db2": ""} {
 			if got, err := filePassword(host, "1", "postgres", "u"); got != want || err != nil {
-				t.Errorf("%s in %q: %q, %v", host, text, got, err)
+				t.Errorf("%s in %q: %q, %v; want %v and no error", host, text, got, err, want)
 			}
 		}
 	}

@@ -80,7 +80,7 @@ func TestPasswordFormatsOfPgAuthid(t *testing.T) {
 			t.Errorf("kind %d: %d characters, %v", kind, len(text), err)
 		}
 		if _, err := parseVerifier(text); err != nil {
-			t.Errorf("kind %d: %v", kind, err)
+			t.Errorf("kind %d: %v; want no error", kind, err)
 		}
 	}
 	if _, err := parseVerifier("plain"); err == nil {

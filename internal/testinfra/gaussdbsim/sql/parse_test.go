@@ -19,7 +19,7 @@ func TestParse(t *testing.T) {
 	} {
 		stmts, err := sql.Parse(query)
 		if err != nil || len(stmts) != want {
-			t.Errorf("%q: %d statements, %v", query, len(stmts), err)
+			t.Errorf("%q: %d statements, %v; want len(stmts) = %v and no error", query, len(stmts), err, want)
 		}
 	}
 	for query, code := range map[string]string{

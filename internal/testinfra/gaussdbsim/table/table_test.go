@@ -43,7 +43,7 @@ func TestRowVersionsAreVisibleAfterCommit(t *testing.T) {
 	}
 	db.Commit(20, 10)
 	if count(db, 19) != 1 || count(db, 20) != 2 {
-		t.Errorf("around the commit: %d, %d", count(db, 19), count(db, 20))
+		t.Errorf("around the commit: %d, %d; want count(db, 19) = 1 and count(db, 20) = 2", count(db, 19), count(db, 20))
 	}
 }
 
@@ -51,7 +51,7 @@ func TestRollbackToASavepoint(t *testing.T) {
 	db := fresh(t)
 	insert := table.Op{Kind: "insert", Name: "t", ID: 2, Vals: []*string{text("1"), nil}}
 	if err := db.Do(insert); !errors.Is(err, table.ErrDuplicate) {
-		t.Errorf("duplicate: %v", err)
+		t.Errorf("duplicate: %v; want ErrDuplicate", err)
 	}
 	if err := db.Do(table.Op{Kind: "delete", Name: "t", ID: 1}); err != nil {
 		t.Fatal(err)
@@ -109,6 +109,6 @@ func TestValuesAreParsedAndFormatted(t *testing.T) {
 		t.Error("an integer of 32 bits has no room for 3000000000")
 	}
 	if got := table.FormatValue(table.Composite{"1", nil, true}); got != "(1,,t)" {
-		t.Errorf("composite %q", got)
+		t.Errorf("composite %q; want \"(1,,t)\"", got)
 	}
 }

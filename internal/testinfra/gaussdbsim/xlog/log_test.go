@@ -57,7 +57,7 @@ func TestReopenedLogKeepsItsRecords(t *testing.T) {
 	}
 	records, err := again.Records(xlog.Base, b)
 	if err != nil || len(records) != 3 || string(records[2].Payload) != "three" {
-		t.Errorf("records: %v, %v", records, err)
+		t.Errorf("records: %v, %v; want len(records) = 3, string(records[2].Payload) = \"three\" and no error", records, err)
 	}
 }
 
@@ -156,6 +156,6 @@ func TestReaderSeesTheWritersRecords(t *testing.T) {
 		t.Errorf("a write that is refused: %v", err)
 	}
 	if err := reader.Refresh(); err != nil || reader.Len() != 2 || writer.Len() != 2 {
-		t.Errorf("%d and %d records, %v", reader.Len(), writer.Len(), err)
+		t.Errorf("%d and %d records, %v; want reader.Len() = 2, writer.Len() = 2 and no error", reader.Len(), writer.Len(), err)
 	}
 }
