@@ -226,7 +226,7 @@ func (c Config) withDefaults() Config {
 	c.Peers = slices.Clone(c.Peers)
 	c.OtherCluster = slices.Sorted(slices.Values(c.OtherCluster))
 	slices.SortFunc(c.Peers, func(a, b Peer) int { return strings.Compare(string(a.Member), string(b.Member)) })
-	c.Parameters, c.Env = maps.Clone(c.Parameters), maps.Clone(c.Env)
+	c.Parameters, c.Env = c.ownParameters(c.Parameters), maps.Clone(c.Env)
 	c.TLSParams = maps.Clone(c.TLSParams)
 	if c.ReadRecord == nil {
 		c.ReadRecord = ReadRecord
@@ -359,7 +359,6 @@ func (c Config) validateParameters(v *problems) {
 		switch {
 		case !settingName.MatchString(name):
 			v.add("Parameters", "%q is not a lower-case parameter name", name)
-		case c.DCF && name == dcf.ParamEnable && value == "on": // as dcf.Mesh generates it
 		case isManaged(name), len(c.OtherCluster) > 0 && strings.HasPrefix(name, crossPrefix):
 			v.add("Parameters", "%s is managed by the engine", name)
 		case name == "wal_level" && value != "hot_standby" && value != "logical":

@@ -18,6 +18,17 @@ import (
 // groupParameters are the parameters without which a new node of a DCF group cannot start.
 func groupParameters() []string { return []string{dcf.ParamNodeID, dcf.ParamConfig, dcf.ParamDataPath} }
 
+// ownParameters returns a copy of the parameters without the enable_dcf that [dcf.Mesh] generates. The engine writes that
+// line itself, and without the comment that it gives to Parameters: gs_ctl build would otherwise not recognize the value,
+// and create a node that never starts (pg_build.cpp: GetPaxosValue).
+func (c Config) ownParameters(parameters map[string]string) map[string]string {
+	parameters = maps.Clone(parameters)
+	if c.DCF && parameters[dcf.ParamEnable] == "on" {
+		delete(parameters, dcf.ParamEnable)
+	}
+	return parameters
+}
+
 // describesGroup reports whether Parameters, rather than an existing postgresql.conf, describe the DCF node.
 func (c Config) describesGroup() bool {
 	return c.DCF && slices.ContainsFunc(groupParameters(), func(name string) bool { return c.Parameters[name] != "" })

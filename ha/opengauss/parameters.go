@@ -37,7 +37,7 @@ func (mc *managedConfig) parameters() map[string]string { return *mc.params.Load
 // effect.
 func (e *Engine) SetParameters(ctx context.Context, parameters map[string]string) (waiting []string, err error) {
 	v, next := &problems{}, e.cfg
-	next.Parameters = maps.Clone(parameters)
+	next.Parameters = next.ownParameters(parameters)
 	if next.Parameters == nil {
 		next.Parameters = map[string]string{}
 	}

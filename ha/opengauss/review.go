@@ -25,7 +25,7 @@ import (
 // resulting file.
 func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules, changed []string) (restart []string, err error) {
 	v, next := &problems{}, e.cfg
-	next.Parameters = parameters
+	next.Parameters = next.ownParameters(parameters)
 	next.validateParameters(v)
 	e.programs.current().checkParameters(v, parameters)
 	e.managed.reviewRules(v, rules)
