@@ -5,10 +5,10 @@ LONGTESTS := $(GO) run ./internal/testinfra/cmd/longtests
 
 # The compiler and the linker are faster with fewer garbage collections. These targets use no build
 # flags, so they share the build cache with a plain "go test".
-compile demo dashboard test long: export GOGC ?= 400
+compile demo dashboard test long shard: export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: compile help demo dashboard test long ci check search opengauss lint compat api generate packages release
+.PHONY: compile help demo dashboard test long shard ci check search opengauss lint compat api generate packages release
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -33,6 +33,9 @@ test: ## run the short tests of the public packages, some on real PostgreSQL; PA
 
 long: ## run the long and short tests that match RUN, such as RUN='^ha/postgres '; FLAGS=-h lists more options
 	@tools/with-postgres $(LONGTESTS) -run '$(value RUN)' $(FLAGS)
+
+shard: ## run the 15 minutes of long tests that have waited longest, and show when each shard last passed; SHARD=list only shows that
+	@tools/with-postgres $(LONGTESTS) -shard $(or $(SHARD),next) -skip '^operator/test |^operator/internal/kubelab TestCluster$$'
 
 ci: ## run the stages of CI, or only STAGES
 	@tools/with-postgres .ci/stages $(STAGES)

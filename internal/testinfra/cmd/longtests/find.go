@@ -34,6 +34,7 @@ type test struct {
 	name     string
 	subtest  string
 	flags    string
+	long     bool // its file has the build tag
 	required bool // a list names it, so it fails if it is skipped
 }
 
@@ -86,10 +87,14 @@ func (s *suite) read(root string) (tests []test, err error) {
 		if err != nil {
 			return nil, err
 		}
+		short, err := build.Default.MatchFile(pkg.Dir, filepath.Base(name))
+		if err != nil {
+			return nil, err
+		}
 		s.hasSeed = s.hasSeed || seedFlag.Match(text)
 		for _, decl := range file.Decls {
 			if f, ok := decl.(*ast.FuncDecl); ok && f.Recv == nil && testName.MatchString(f.Name.Name) && f.Name.Name != "TestMain" {
-				if t := (test{suite: s, name: f.Name.Name}); !slices.Contains(tests, t) {
+				if t := (test{suite: s, name: f.Name.Name, long: !short}); !slices.Contains(tests, t) {
 					tests = append(tests, t)
 				}
 			}

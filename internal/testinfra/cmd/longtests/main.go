@@ -13,6 +13,8 @@
 // With -list, it runs only the tests in a file such as .ci/required.txt, and a skipped one fails.
 // With -passed, a second run continues with the tests that have not passed.
 //
+// With -shard, it runs about 15 minutes of the tests that need the tag, and records them in the file -history.
+//
 // The exit status is 1 if a test failed or did not finish, and 2 if the run could not begin.
 package main
 
@@ -47,12 +49,13 @@ func main() {
 }
 
 type options struct {
-	run, skip    regexp.Regexp
-	list, parts  string
-	passed, logs string
-	seed         uint64
-	workers      int
-	timeout      time.Duration
+	run, skip      regexp.Regexp
+	list, parts    string
+	passed, logs   string
+	shard, history string
+	seed           uint64
+	workers        int
+	timeout        time.Duration
 }
 
 func parseOptions(args []string) (*options, error) {
@@ -63,6 +66,8 @@ func parseOptions(args []string) (*options, error) {
 	flags.StringVar(&o.list, "list", "", "run only the tests in this `file`")
 	flags.StringVar(&o.parts, "parts", "", "run only these `parts` of the list, separated by spaces")
 	flags.StringVar(&o.passed, "passed", os.DevNull, "omit the tests in this `file`, and add those that pass")
+	flags.StringVar(&o.shard, "shard", "", "run the shard with this `number`, or the one that has waited longest (next), or only show them (list)")
+	flags.StringVar(&o.history, "history", ".ci/shards.txt", "`file` with the latest results of the shards")
 	flags.StringVar(&o.logs, "logs", "dist/failed", "`directory` for the logs of failed tests")
 	flags.Uint64Var(&o.seed, "seed", 1, "seed of the random tests")
 	flags.IntVar(&o.workers, "workers", runtime.NumCPU()+1, "number of test processes that run side by side")
@@ -107,24 +112,67 @@ func run(ctx context.Context, root string, args []string, out io.Writer) (int, e
 	if err != nil {
 		return 2, err
 	}
-	rep, tests, err := newReport(out, o, tests)
+	if o.shard != "" {
+		return runShard(ctx, root, o, tests, out)
+	}
+	rep, err := runTests(ctx, root, o, tests, out)
 	if err != nil {
 		return 2, err
+	}
+	return exitStatus(ctx, rep)
+}
+
+func exitStatus(ctx context.Context, rep *report) (int, error) {
+	if failures := rep.summary(); failures > 0 {
+		return 1, ctx.Err()
+	}
+	return 0, nil
+}
+
+// runShard runs one shard of the long tests, and then shows all of them.
+func runShard(ctx context.Context, root string, o *options, tests []test, out io.Writer) (int, error) {
+	tests = slices.DeleteFunc(tests, func(t test) bool { return !t.long })
+	h, err := readHistory(o.history)
+	if err != nil {
+		return 2, err
+	}
+	if o.shard == "list" {
+		return 0, printShards(out, shards(tests, h))
+	}
+	chosen, err := chooseShard(shards(tests, h), o.shard)
+	if err != nil {
+		return 2, err
+	}
+	rep, err := runTests(ctx, root, o, chosen.tests, out)
+	if err != nil {
+		return 2, err
+	}
+	h.add(rep, time.Now())
+	if err := h.write(o.history, tests); err != nil {
+		return 2, err
+	}
+	if err := printShards(out, shards(tests, h)); err != nil {
+		return 2, err
+	}
+	return exitStatus(ctx, rep)
+}
+
+func runTests(ctx context.Context, root string, o *options, tests []test, out io.Writer) (*report, error) {
+	rep, tests, err := newReport(out, o, tests)
+	if err != nil {
+		return nil, err
 	}
 	defer rep.passedFile.Close()
 	scratch, err := publicDir(reuse.TempDir())
 	if err != nil {
-		return 2, err
+		return nil, err
 	}
 	defer os.RemoveAll(scratch)
 
 	r := runner{options: o, root: root, scratch: scratch, report: rep}
 	built := r.build(ctx, tests)
 	r.runAll(ctx, batches(built))
-	if failures := rep.summary(); failures > 0 {
-		return 1, ctx.Err()
-	}
-	return 0, nil
+	return rep, nil
 }
 
 // publicDir creates a directory that the servers' user can use like /tmp. Its name is short, because

@@ -54,6 +54,8 @@ func TestRunReportsEachOutcome(t *testing.T) {
 	}
 	expect(ctx, "-run=TestSeed|TestOnce", 0, "1 to run, 1 have passed before", "\n1 passed, 0 failed, 0 skipped\n")
 
+	expect(ctx, "-shard=list", 0, "SHARD")
+
 	list := "-list=" + root + "/list "
 	expect(ctx, list+"-parts=good", 0, "ok   a TestParts/good")
 	expect(ctx, list+"-parts=absent", 1, "FAIL a TestAbsent", "FAIL a TestParts/gone", "it did not run")

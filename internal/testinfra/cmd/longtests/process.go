@@ -70,6 +70,11 @@ func (r *runner) judge(b batch, transcript *longtest.Transcript) []batch {
 	result := transcript.Tests[t.name]
 	named := transcript.Tests[t.fullName()]
 	took := time.Since(result.Began)
+	if b.alone {
+		r.report.measure(t, took)
+	} else {
+		r.report.measure(t, took/time.Duration(r.workers))
+	}
 	switch {
 	case result.State == longtest.Failed:
 		r.report.fail(t, took, result.Log)

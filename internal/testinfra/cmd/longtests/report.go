@@ -36,6 +36,7 @@ type report struct {
 	passedFile *os.File
 	began      time.Time
 	outcomes   map[test]outcome
+	costs      map[test]time.Duration // each test's share of the run's time
 }
 
 // newReport returns a report on the tests that have not passed before, and those tests.
@@ -49,7 +50,7 @@ func newReport(out io.Writer, o *options, tests []test) (*report, []test, error)
 		return nil, nil, errors.Join(err, file.Close())
 	}
 	before := slices.Sorted(strings.Lines(string(text)))
-	r := &report{out: out, logs: o.logs, passedFile: file, began: time.Now(), outcomes: map[test]outcome{}}
+	r := &report{out: out, logs: o.logs, passedFile: file, began: time.Now(), outcomes: map[test]outcome{}, costs: map[test]time.Duration{}}
 	var open []test
 	for _, t := range tests {
 		if _, found := slices.BinarySearch(before, t.String()+"\n"); !found {
@@ -66,6 +67,12 @@ func (r *report) record(t test, o outcome, detail string) {
 	r.outcomes[t] = o
 	seconds := int(time.Since(r.began).Seconds())
 	fmt.Fprintf(r.out, "%02d:%02d %-4s %s %s\n", seconds/60, seconds%60, o, t, detail)
+}
+
+func (r *report) measure(t test, cost time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.costs[t] = cost
 }
 
 func (r *report) pass(t test, took time.Duration) {
