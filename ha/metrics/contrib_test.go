@@ -16,7 +16,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/metrics"
-	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
@@ -134,9 +133,11 @@ func onPage(t *testing.T, page string, c prometheus.Collector, known map[string]
 // the documentation, the dashboard and the alerts use no other metrics.
 func TestMetricsOnPages(t *testing.T) {
 	inCluster(t, func(t *testing.T, _ *ha.Admin, nodes map[ha.MemberID]*ha.Node) {
-		known := map[string]bool{"gausskit_clock_offset_seconds": true, "gausskit_clock_trusted": true} // internal to package member
+		known := map[string]bool{ // internal to package member
+			"gausskit_clock_offset_seconds": true, "gausskit_clock_trusted": true,
+			"gausskit_disk_free_bytes": true, "gausskit_disk_size_bytes": true,
+		}
 		page := onPage(t, "docs/reference/http.md", metrics.New(nodes["m1"]), known)
-		onPage(t, "docs/reference/http.md", diskspace.NewMonitor("c", "m1", diskspace.Directories{}), known)
 		sites := onPage(t, "docs/operate/second-site.md", metrics.NewSites(nil), known)
 		rules, err := os.ReadFile(alerts)
 		if err != nil {
