@@ -18,6 +18,9 @@ import (
 // startNode starts a stopped server as a node of its DCF group, unless the leader would overwrite commits in its WAL.
 // The leader is the zero value if there is none.
 func (st *starter) startNode(ctx context.Context, leader ha.Upstream) error {
+	if err := st.checkNewNode(ctx); err != nil {
+		return err
+	}
 	records := custody.NotCompared
 	if leader.Address != "" && st.cfg.Password != "" {
 		var err error
