@@ -109,7 +109,7 @@ type Config struct {
 
 	// DCF states that the database elects its primary itself. Every member starts as a standby, and
 	// the engine only requests elections. It needs [ha.ArbitrationDCF] in the cluster's settings. A new node needs
-	// dcf_node_id, dcf_config and dcf_data_path in Parameters; [dcf.Mesh.Settings] generates them. See the example of [New].
+	// dcf_node_id, dcf_config and dcf_data_path in Parameters; [dcf.Mesh.Settings] generates them. See "DCF" in the package overview.
 	DCF bool
 
 	// Parameters are additional server settings, such as shared_buffers, and must be the same on

@@ -10,7 +10,7 @@
 //	})
 //
 // Pass the engine to ha.Start. The examples of [New] are complete programs that create and run a streaming cluster
-// and a DCF group, and that of [NewShared] runs a cluster on shared storage.
+// and a DCF group, and that of [NewShared] runs a cluster on shared storage. "go doc -http" shows them.
 //
 // # Parsing
 //
@@ -129,7 +129,32 @@
 // # DCF
 //
 // With Config.DCF the member is a node of a DCF group, and the engine is an ha.GroupMember for
-// ha.ArbitrationDCF. Start always starts a standby, and Promote asks the group for a switchover.
+// ha.ArbitrationDCF. All members describe the same [dcf.Mesh], and each passes its own settings:
+//
+//	mesh := dcf.Mesh{Params: dcf.Settings{"dcf_ssl": "off"}} // "on" needs the server's TLS files
+//	for i, ip := range []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"} {
+//		node := dcf.Node{ID: i + 1, Addr: netip.MustParseAddrPort(ip + ":16683"), Role: dcf.RoleFollower}
+//		name := fmt.Sprint("m", i+1)
+//		mesh.Members = append(mesh.Members, dcf.Member{Name: name, Node: node, DataPath: "/srv/" + name + "/dcf_data"})
+//	}
+//	nodes, err := mesh.Settings()
+//	// ...
+//	e, err := opengauss.New(opengauss.Config{
+//		Member: "m1", DataDir: "/srv/m1", Host: "10.0.0.1", Port: 5432, Password: password,
+//		Peers: []opengauss.Peer{{"m2", "10.0.0.2", 5432}, {"m3", "10.0.0.3", 5432}},
+//		DCF:   true, Parameters: nodes[0].Settings,
+//	})
+//	// ...
+//	err = ha.Run(ctx, ha.Config{
+//		Cluster: "orders", Name: "m1", Address: "10.0.0.1:5432", Engine: e, Store: store,
+//		Settings: ha.Settings{Arbitration: ha.ArbitrationDCF},
+//	})
+//
+// One member creates the database, and runs in minority mode until the others have copied it. The group is complete
+// when the cluster's status is Writable and its Group.Minority is nil. A DataPath outside DataDir must be a directory
+// that the server's user can write in or create.
+//
+// Start always starts a standby, and Promote asks the group for a switchover.
 // Observation.Group comes from get_paxos_replication_info(), with the weights from dcf_config. If a
 // copy is requested, Rejoin copies (gs_ctl build -b full) without starting the existing data first.
 // Otherwise it just starts the server, because the library brings the WAL up to date. ChangeGroup
