@@ -57,7 +57,7 @@ func (pc *peerClient) readTraces(ctx context.Context, up ha.Upstream, after ha.L
 	defer closeSession(conn)
 	var segment, starts []byte
 	var started int64
-	err = cmp.Or(conn.QueryRow(ctx, oldestSegmentStart).Scan(&segment),
+	err = cmp.Or(conn.QueryRow(ctx, oldestSegmentStart).Scan(&segment), // both run, because either result is evidence
 		conn.QueryRow(ctx, "SELECT pg_read_binary_file($1, 0, 1024, true), coalesce(extract(epoch FROM (pg_stat_file($2, true)).modification), 0)::bigint",
 			custody.StartsFile, optionsFile).Scan(&starts, &started))
 	t.SourceReset = resetPosition(segment) > after
