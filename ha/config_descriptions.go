@@ -33,9 +33,9 @@ var reasonDescriptions = map[Reason]string{ // read-only
 	ReasonNotJoined:   "its server has not joined the other members yet",
 }
 
-func (h Hold) description() string { return cmp.Or(holdDescriptions[h], h.String()) }
+func (h Hold) description() string { return cmp.Or(waitDescriptions[h], h.String()) }
 
-var holdDescriptions = map[Hold]string{ // read-only
+var waitDescriptions = map[Hold]string{ // read-only
 	HoldSettle:   "waiting for members to report their final WAL position",
 	HoldSeen:     "too few members of the synchronous set have reported their position",
 	HoldTurn:     "waiting for a better candidate to take over",

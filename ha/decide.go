@@ -38,7 +38,7 @@ func Decide(in *Input) (out Decision) {
 	if row.Kind == RowAllowed {
 		d.enter(row.To, row.Trigger)
 	}
-	if d.recovery.heldByStore() {
+	if d.recovery.waitsForStore() {
 		d.recovery.recoverStore()
 	} else {
 		d.duty()

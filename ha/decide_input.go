@@ -376,7 +376,7 @@ type Machine struct {
 	FreeSince   Instant      `json:"freeSince,omitempty"` // when this manager saw that the leader lock was free and the old primary had stopped
 	FreeTerm    Term         `json:"freeTerm,omitempty"`  // the term to be assigned, which follows the term that ended
 	FreeMark    dcs.Revision `json:"freeMark,omitempty"`  // revision of the pause, request or approval that the wait depends on
-	Able        int          `json:"able,omitempty"`      // number of eligible candidates; 0 while the election is on hold
+	Able        int          `json:"able,omitempty"`      // number of eligible candidates; 0 while the election waits
 	AbleSince   Instant      `json:"ableSince,omitempty"` // when that number last rose
 	NeedsRejoin bool         `json:"needsRejoin,omitempty"`
 	Rejoined    bool         `json:"rejoined,omitempty"`

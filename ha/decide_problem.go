@@ -83,9 +83,9 @@ func (d *decider) retriesRejoin() bool {
 }
 
 // problemCode returns the code of the problem that [Hold.problem] describes.
-func (h Hold) problemCode() string { return cmp.Or(holdCodes[h], cause.Election) }
+func (h Hold) problemCode() string { return cmp.Or(waitCodes[h], cause.Election) }
 
-var holdCodes = map[Hold]string{ // read-only
+var waitCodes = map[Hold]string{ // read-only
 	HoldOldPrimary:  cause.OldPrimaryWrites,
 	HoldSeen:        cause.TooFewPositions,
 	HoldNoCandidate: cause.NoCandidate,

@@ -45,7 +45,7 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	case foundWritable && self.expectsQuorum(v.Cluster) && !m.othersWrite(now, self, c):
 		// The node has just restarted; see standbysDecide. The records show whether it must wait
 		// for an earlier primary. The records arrive shortly unless the store is unreachable.
-		if c.Reign.Hush != 0 || self.savedHoldOff(c) || (v.Cluster == nil && now < Instant(set.StoreLimit)) {
+		if c.Reign.Hush != 0 || self.savedHush(c) || (v.Cluster == nil && now < Instant(set.StoreLimit)) {
 			return 0
 		}
 		found = true
@@ -78,9 +78,9 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	return min(until, m.Deadline()) // never later than the lease deadline (R1)
 }
 
-// savedHoldOff reports whether the member's saved records show a wait for an earlier primary that the
+// savedHush reports whether the member's saved records show a wait for an earlier primary that the
 // store has lost.
-func (s *Self) savedHoldOff(c *Cluster) bool {
+func (s *Self) savedHush(c *Cluster) bool {
 	return s.Saved != nil && s.Saved.Reign.Term > c.Reign.Term && s.Saved.Reign.Hush != 0
 }
 
@@ -115,11 +115,11 @@ type writeClaim struct {
 }
 
 type writeClaimState struct {
-	holdOff      time.Duration // how long an earlier primary may still claim to take writes
-	holdOffUntil Instant
-	vouchedAt    Instant // when the standbys last confirmed this primary
-	writableAt   Instant
-	successor    SuccessorMemory
+	hush       time.Duration // how long an earlier primary may still claim to take writes
+	hushUntil  Instant
+	vouchedAt  Instant // when the standbys last confirmed this primary
+	writableAt Instant
+	successor  SuccessorMemory
 }
 
 // noteVouched records when the standbys last confirmed this primary, according to the latest
@@ -199,12 +199,12 @@ func (m *Machine) othersWrite(now Instant, self *Self, c *Cluster) bool {
 // For example, one clock may be 1% fast and another 1% slow, so 5 s becomes 5.1 s.
 func drifted(d time.Duration) time.Duration { return d + d*2*MaxDrift/1000 }
 
-// holdOffFor returns how long after the start of a term an earlier primary may still report that it
+// hushFor returns how long after the start of a term an earlier primary may still report that it
 // takes writes.
 //
 // For example, with the default settings, the old primary has published a WritesFor of 1.2 s, so the wait is 1.224 s. After a
 // forced failover it is twice the 2.67 s of signLasts.
-func (wc *writeClaim) holdOffFor(next *Reign) time.Duration {
+func (wc *writeClaim) hushFor(next *Reign) time.Duration {
 	r := &wc.c.Reign
 	if next.Fenced != FenceLockedOut {
 		return r.Hush
@@ -231,7 +231,7 @@ func (wc *writeClaim) writesFor() time.Duration {
 	switch {
 	case wc.state == StateDemoting, wc.state == StatePrimary && !o.Answers:
 		return wc.publisher.writesFor
-	case wc.state == StatePrimary && wc.lock.quorumMode && o.Hears && wc.now >= wc.holdOffUntil:
+	case wc.state == StatePrimary && wc.lock.quorumMode && o.Hears && wc.now >= wc.hushUntil:
 		return shortSign(&wc.set)
 	}
 	return 0
@@ -284,7 +284,7 @@ func (wc *writeClaim) needsReplies() bool {
 // maintain rereads the leader lock from the store if this node has not recently verified that it
 // holds the lock.
 func (wc *writeClaim) maintain() {
-	wc.wakeAt(wc.holdOffUntil)
+	wc.wakeAt(wc.hushUntil)
 	switch due := wc.verifyDue(); {
 	case (!wc.lock.quorumMode || (!wc.in.View.Obs.Hears && wc.publisher.writesFor == 0)) && !wc.successor.succeeded(wc.lock.verifiedAt):
 	case wc.now < due:
@@ -306,14 +306,14 @@ func (n *Node) PrimaryContext(parent context.Context) (context.Context, context.
 	return n.tenure.Context(parent, ErrNotPrimary)
 }
 
-// beginTerm forgets the confirmations of earlier terms, and starts the hold-off.
+// beginTerm forgets the confirmations of earlier terms, and starts the hush: the wait in [Reign].Hush.
 func (wc *writeClaim) beginTerm() {
 	wc.vouchedAt, wc.writableAt = 0, 0
-	wc.startHoldOff()
+	wc.startHush()
 }
 
-// startHoldOff starts the wait for an earlier primary to stop taking writes.
-func (wc *writeClaim) startHoldOff() { wc.holdOffUntil = max(wc.holdOffUntil, wc.now.Add(wc.holdOff)) }
+// startHush starts the wait for an earlier primary to stop taking writes.
+func (wc *writeClaim) startHush() { wc.hushUntil = max(wc.hushUntil, wc.now.Add(wc.hush)) }
 
-// planHoldOff sets the length of that wait for the term that this node is about to begin.
-func (wc *writeClaim) planHoldOff(next *Reign) { wc.holdOff = wc.holdOffFor(next) }
+// planHush sets the length of that wait for the term that this node is about to begin.
+func (wc *writeClaim) planHush(next *Reign) { wc.hush = wc.hushFor(next) }

@@ -43,23 +43,23 @@ const (
 	HoldDelayed          // the default failover limit delays the failover
 )
 
-var holdTexts = [...]string{ // read-only
+var waitTexts = [...]string{ // read-only
 	"none", "the former primary may still accept writes", "waiting for members to fix their position",
 	"too few members of the synchronous set were seen", "no member may be promoted", "a better member goes first",
 	"waiting for an operator's approval", "the store has older records than the databases, and not all members are there",
 	"waiting for a starting member that may have more WAL", "delayed after repeated failovers",
 }
 
-// String returns a short description of why the election is on hold.
-func (h Hold) String() string { return enum.StoredName(h, holdTexts[:]) }
+// String returns a short description of why the election waits.
+func (h Hold) String() string { return enum.StoredName(h, waitTexts[:]) }
 
 // MarshalText returns the same text as String.
-func (h Hold) MarshalText() ([]byte, error) { return enum.Marshal(h, holdTexts[:]) }
+func (h Hold) MarshalText() ([]byte, error) { return enum.Marshal(h, waitTexts[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (h *Hold) UnmarshalText(text []byte) error { return enum.Unmarshal(h, holdTexts[:], text) }
+func (h *Hold) UnmarshalText(text []byte) error { return enum.Unmarshal(h, waitTexts[:], text) }
 
-// problem returns the message for operators while the election is on hold. It is empty if the hold
+// problem returns the message for operators while the election waits. It is empty if the wait
 // will end without intervention.
 func (h Hold) problem() string {
 	switch h {
@@ -115,7 +115,7 @@ func (e elector) elect(me MemberID) *Election {
 	slices.SortFunc(able, func(a, b Candidate) int {
 		return cmp.Or(compare.Bools(a.Cascade, b.Cascade), compare.Bools(a.Cooling, b.Cooling), e.policy(a, b), strings.Compare(string(a.Member), string(b.Member)))
 	})
-	e.hold(out, able, me)
+	e.decideWait(out, able, me)
 	if out.Chosen != "" {
 		out.Loss, _ = e.lossOf(e.c.Member(out.Chosen))
 	}
@@ -303,8 +303,8 @@ func (r *Reign) excludes(o *Observation) bool {
 // reserveFor returns how long a released grant is reserved for its designated successor.
 func (e elector) reserveFor() time.Duration { return 4 * e.set.StoreLimit }
 
-// hold decides whether the best candidate may proceed, and whose turn it is.
-func (e elector) hold(out *Election, able []Candidate, me MemberID) {
+// decideWait decides whether the best candidate may proceed, and whose turn it is.
+func (e elector) decideWait(out *Election, able []Candidate, me MemberID) {
 	r := &e.c.Reign
 	// targetEligible is true if the designated successor is eligible. If the end of the old
 	// primary's WAL is known exactly and the successor has reached it, no member can be better, and

@@ -31,7 +31,7 @@ type candidacyState struct {
 	openSince   Instant      // 0 while there is a primary
 	term        Term         // the term that the election assigns
 	operatorRev dcs.Revision // revision of the latest pause, request or approval
-	able        int          // number of eligible candidates; 0 while the election is on hold
+	able        int          // number of eligible candidates; 0 while the election waits
 	ableSince   Instant
 }
 
@@ -135,7 +135,7 @@ func (cd *candidacy) elector() elector {
 }
 
 // elect runs the election. The turns count from when the last candidate could first
-// proceed. Otherwise, after a long hold, the member that has waited longest would win.
+// proceed. Otherwise, after a long wait, the member that has waited longest would win.
 func (cd *candidacy) elect(e elector) *Election {
 	first, able := e.elect(""), 0
 	for _, v := range first.Verdicts {
@@ -159,19 +159,19 @@ func (cd *candidacy) won() bool {
 	return cd.election.Hold == HoldNone && cd.election.Chosen == cd.in.Self.Name && cd.publisher.published.Final == cd.term
 }
 
-// reportHold reports why the election does not proceed, or clears the problem if it does.
-func (cd *candidacy) reportHold() {
-	code, text := cd.holdProblem(cd.election.Hold)
+// reportWait reports why the election does not proceed, or clears the problem if it does.
+func (cd *candidacy) reportWait() {
+	code, text := cd.waitProblem(cd.election.Hold)
 	if cd.hook.veto != "" {
 		code, text = cause.Veto, cd.hook.veto
 	}
 	cd.setProblem(code, text)
 }
 
-// holdProblem returns the problem to report for an election that is on hold. The first election of
+// waitProblem returns the problem to report for an election that waits. The first election of
 // a new cluster has no candidate until the founding member has published its status; that wait is
 // not reported as a problem.
-func (cd *candidacy) holdProblem(h Hold) (code, text string) {
+func (cd *candidacy) waitProblem(h Hold) (code, text string) {
 	first := cd.in.Self.Monitors && cd.c.Reign.Term == 0
 	if first && h == HoldNoCandidate && !cd.reached(cd.openSince.Add(cd.set.RejoinAfter)) {
 		return "", ""
@@ -297,9 +297,9 @@ func (cd *candidacy) mayFailOver() bool {
 	return !cd.set.Approve && (!cd.failoverLimit().refuses(cd.election.Loss) || cd.c.Paused())
 }
 
-// holdBack handles a failover that may not proceed. It reports that approval is needed or, if the
+// deferFailover handles a failover that may not proceed. It reports that approval is needed or, if the
 // failover limit has been reached, pauses the cluster.
-func (cd *candidacy) holdBack() {
+func (cd *candidacy) deferFailover() {
 	if !cd.set.Approve {
 		_, oldest := failoverLog(cd.c.Failovers).recent(cd.in.View.Wall, cd.set.FailoverWindow)
 		cd.pauseCluster(oldest)

@@ -43,7 +43,7 @@ func (p *Plan) planFollow(c *Cluster) {
 		}
 		p.Risk = "neither cluster can accept writes until " + name + " is promoted"
 	case o.Hold:
-		p.planHold(c)
+		p.planWriteStop(c)
 	case c.FollowingRev != 0 && c.Following.Rival.Address != "" && !o.Force:
 		p.refuse("this cluster has been superseded; following %s would discard the writes that exist only here; use force to accept that", name)
 	case c.FollowingRev != 0 && c.Following.held():
@@ -89,8 +89,8 @@ func mayStillWrite(c *Cluster) string {
 	return fmt.Sprintf("; %s may accept writes until its manager sees this change", c.Reign.Holder)
 }
 
-// planHold builds the plan for a request that stops all writes but names no cluster to follow.
-func (p *Plan) planHold(c *Cluster) {
+// planWriteStop builds the plan for a request that stops all writes but names no cluster to follow.
+func (p *Plan) planWriteStop(c *Cluster) {
 	switch lead := c.Grant.Holder; {
 	case c.FollowingRev != 0 && c.Following.held():
 		p.Refused = "this cluster already follows no other cluster and accepts no writes"

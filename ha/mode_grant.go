@@ -43,7 +43,7 @@ func (d grantArbiter) enter(s State, why Trigger) {
 	case StatePrimary:
 		d.lock.notePromoted(d.since)
 		if d.lock.history.Forced { // only now can the former primary detect its successor; see seekSuccessor
-			d.writes.startHoldOff()
+			d.writes.startHush()
 		}
 		d.handover.forget()
 		d.server.restartTimers()

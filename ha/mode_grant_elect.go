@@ -39,7 +39,7 @@ func (d grantArbiter) dutyElecting() {
 		d.wakeAt(d.election.Until)
 	}
 	if d.engine.failures == 0 {
-		d.candidacy.reportHold()
+		d.candidacy.reportWait()
 	}
 	if !d.reached(d.promotion.retryAt) {
 		return
@@ -56,7 +56,7 @@ func (d grantArbiter) dutyElecting() {
 		d.setProblem(cause.FencingUnavailable, "no promotion: fencing level "+d.set.Fencing.String()+
 			" is required, and only "+d.promotion.reachableFenceLevel().String()+" can be reached")
 	case !d.candidacy.mayFailOver():
-		d.candidacy.holdBack()
+		d.candidacy.deferFailover()
 	default:
 		d.acquire(d.candidacy.cause(), d.election.Behind)
 	}

@@ -17,7 +17,7 @@ import (
 func (d grantArbiter) take(next Reign, txn dcs.Txn, resumed bool) {
 	d.lock.noteAttempt(&next, resumed)
 	d.promotion.forgetFencing() // discard the fencing results of the previous term
-	d.writes.planHoldOff(&next)
+	d.writes.planHush(&next)
 	d.lock.noteTaking()
 	d.store.commit(ActAcquire, txn)
 }
@@ -40,7 +40,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 	resumed := r.Holder == d.in.Self.Name && r.Promoted && d.in.View.Obs.Role == RolePrimary
 	next := d.successorReign(cause, behind, resumed)
 	d.attribute(&next)
-	next.Hush = d.writes.holdOffFor(&next) // stored so that a restarted manager still waits before it reports the server as taking writes
+	next.Hush = d.writes.hushFor(&next) // stored so that a restarted manager still waits before it reports the server as taking writes
 	txn := d.acquireTxn(&next)
 	d.take(next, txn, resumed)
 }
@@ -167,7 +167,7 @@ func (d grantArbiter) release() {
 		r.Shutdown = d.now.Sub(d.since)
 	}
 	d.wal.recordShortPromotion(&r)
-	r.Hush = max(d.writes.holdOffUntil.Sub(d.now), 0)
+	r.Hush = max(d.writes.hushUntil.Sub(d.now), 0)
 	if !r.Promoted && r.Term == d.lock.term {
 		d.promotion.noteFence(&r)
 	}
@@ -228,7 +228,7 @@ func (d grantArbiter) recordReign(rely bool) {
 	r.Promoted = true
 	r.Chosen = false
 	r.Origin = o.origin()
-	r.Hush = max(d.writes.holdOffUntil.Sub(d.now), 0)
+	r.Hush = max(d.writes.hushUntil.Sub(d.now), 0)
 	d.pledges.putList(&r)
 	r.Quorum = d.syncSet.wantsQuorumMode() && (rely || r.Quorum)
 	d.lock.requestQuorumMode(rely)
@@ -306,12 +306,12 @@ func (d grantArbiter) keepReign() {
 	}
 	leavesQuorumMode := d.c.Reign.Quorum && !want && !d.lock.quorumMode
 	entersQuorumMode := rely && !d.lock.quorumMode
-	holdOffEnded := d.c.Reign.Hush != 0 && d.now >= d.writes.holdOffUntil && rely == d.lock.quorumMode
+	hushEnded := d.c.Reign.Hush != 0 && d.now >= d.writes.hushUntil && rely == d.lock.quorumMode
 	changesMode := leavesQuorumMode || entersQuorumMode
 	switch {
 	case d.lock.lapsed():
 		d.resume()
-	case d.lock.promotionRev == 0 || changesMode || d.pledges.listChanges() || holdOffEnded:
+	case d.lock.promotionRev == 0 || changesMode || d.pledges.listChanges() || hushEnded:
 		d.recordReign(rely)
 	case d.c.Reign.Promoted && d.in.View.Obs.Timeline > d.c.Reign.Timeline:
 		// An openGauss server that crashes just after its promotion is promoted again when it restarts.

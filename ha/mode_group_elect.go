@@ -177,7 +177,7 @@ func (d groupArbiter) duty() {
 	case StateMinority:
 		d.dutyMinority()
 	case StateHeld:
-		d.dutyHeld()
+		d.dutyKeepStopped()
 	case StateRebuilding:
 		d.dutyGroupRebuilding()
 	case StateFenced:
@@ -235,7 +235,7 @@ func (d groupArbiter) dutyNode() {
 		d.groupMemory.Starts = 0
 	}
 	if o.Answers && o.Group != nil {
-		d.groupProblem(d.holdOthers())
+		d.groupProblem(d.awaitOthersStopped())
 		d.considerLead(d.groupStatus())
 		d.ownRegroup()
 		d.finishStartForOlderLeader()

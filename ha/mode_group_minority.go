@@ -41,8 +41,8 @@ func (d groupArbiter) held() bool {
 	return !mayRun(d.c, d.in.Self.Name, d.groupMemory.Rebuilt) || d.out()
 }
 
-// heldFor returns the ID of the record that keeps the server stopped.
-func (d groupArbiter) heldFor() string {
+// stoppedFor returns the ID of the record that keeps the server stopped.
+func (d groupArbiter) stoppedFor() string {
 	if !mayRun(d.c, d.in.Self.Name, d.groupMemory.Rebuilt) {
 		return d.c.Minority.ID
 	}
@@ -95,9 +95,9 @@ func (d groupArbiter) cancelMinorityForMajority() {
 	}
 }
 
-// holdOthers makes the survivor wait until all other members are known to be stopped. It returns
+// awaitOthersStopped makes the survivor wait until all other members are known to be stopped. It returns
 // what it is waiting for.
-func (d groupArbiter) holdOthers() (code, why string) {
+func (d groupArbiter) awaitOthersStopped() (code, why string) {
 	r, g := d.c.Minority, d.in.View.Obs.Group
 	if d.c.MinorityRev == 0 || r.Survivor != d.in.Self.Name || r.Step != MinorityHold {
 		return "", ""

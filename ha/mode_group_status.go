@@ -46,7 +46,7 @@ func (d groupArbiter) groupStatus() GroupStatus {
 		}
 	}
 	if d.state == StateHeld && d.stopper.stopObserved() && d.held() {
-		st.Held, st.Exact = d.heldFor(), o.Clean
+		st.Held, st.Exact = d.stoppedFor(), o.Clean
 	}
 	if d.state == StateHeld && d.c.Pause.Stopped && st.Held == "" {
 		st.Exact = o.Clean // see awaitsLeader

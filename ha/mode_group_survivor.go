@@ -364,8 +364,8 @@ func (d groupArbiter) finishReturn(r Minority, majority bool) {
 	}
 }
 
-// dutyHeld keeps this member's server stopped, and publishes that the server has stopped.
-func (d groupArbiter) dutyHeld() {
+// dutyKeepStopped keeps this member's server stopped, and publishes that the server has stopped.
+func (d groupArbiter) dutyKeepStopped() {
 	o, r := &d.in.View.Obs, &d.c.Minority
 	d.job.advance()
 	if d.server.fresh() && d.stopper.stopped && o.Running {

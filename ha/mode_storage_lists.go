@@ -205,7 +205,7 @@ func (d storageArbiter) keepList() {
 			return
 		}
 		if !d.candidacy.mayFailOver() {
-			d.candidacy.holdBack()
+			d.candidacy.deferFailover()
 			return
 		}
 		if lost == nil {

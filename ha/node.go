@@ -73,7 +73,7 @@ type Node struct {
 
 	configChecked  bool // the configuration was compared with the records
 	loggedWarnings Warnings
-	resumeClients  func() // see holdClients
+	resumeClients  func() // see pauseClients
 
 	mu struct {
 		sync.Mutex

@@ -120,12 +120,12 @@ func (n *Node) drainClients(ctx context.Context, postpone bool) error {
 	})
 }
 
-// holdClients keeps an announcement for as long as the decisions need it. Only the loop calls it.
-func (n *Node) holdClients(hold bool) {
+// pauseClients keeps an announcement for as long as the decisions need it. Only the loop calls it.
+func (n *Node) pauseClients(pause bool) {
 	switch {
-	case hold && n.resumeClients == nil:
+	case pause && n.resumeClients == nil:
 		n.resumeClients = n.clients.Reserve()
-	case !hold && n.resumeClients != nil:
+	case !pause && n.resumeClients != nil:
 		n.resumeClients()
 		n.resumeClients = nil
 		if f := &n.decision.Machine.Flights[LaneEngine]; f.ID != 0 && f.Kind == ActDrain {

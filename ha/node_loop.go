@@ -44,7 +44,7 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 		n.view.WallUntrusted = n.cfg.TrustsClock != nil && !n.cfg.TrustsClock()
 		in.Machine, in.View = n.decision.Machine, n.view
 		d := n.decide()
-		n.holdClients(d.Machine.Drain.Holding)
+		n.pauseClients(d.Machine.Drain.Holding)
 		for i := range d.Actions {
 			n.start(ctx, &d.Actions[i], in.Now)
 		}

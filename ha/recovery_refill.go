@@ -145,13 +145,13 @@ func (sr *storeRecovery) mustRefill() bool {
 	return false
 }
 
-// heldByStore reports whether an empty or outdated store prevents a starting manager from doing its
+// waitsForStore reports whether an empty or outdated store prevents a starting manager from doing its
 // normal work.
-func (sr *storeRecovery) heldByStore() bool {
+func (sr *storeRecovery) waitsForStore() bool {
 	return sr.state == StateStarting && (sr.mustRefill() || sr.bringsPrimaryData() || sr.startsLater())
 }
 
-// recoverStore runs instead of the normal duties while heldByStore is true.
+// recoverStore runs instead of the normal duties while waitsForStore is true.
 func (sr *storeRecovery) recoverStore() {
 	switch {
 	case sr.mustRefill():
@@ -179,7 +179,7 @@ func (sr *storeRecovery) afterRecovery(t Trigger) Trigger {
 	if sr.missedStoreCheck() && (t == TriggerSteady || t == TriggerGrantFree || t == TriggerDiverged) {
 		t = TriggerReady
 	}
-	if !sr.heldByStore() {
+	if !sr.waitsForStore() {
 		return sr.rejoinAfterFork(sr.fencePromotedData(t))
 	}
 	switch t {

@@ -29,7 +29,7 @@ func (m *Member) startNode(ctx context.Context, cfg ha.Config) (*ha.Node, error)
 	case marked:
 		return m.startObserver(ctx)
 	}
-	m.holdProbes(cfg.Probes)
+	m.suspendProbes(cfg.Probes)
 	return ha.Start(ctx, cfg)
 }
 

@@ -85,7 +85,7 @@ func TestShadowMemberRunsNoProbeOrHook(t *testing.T) {
 	m.cfg.Store(&Config{Shadow: true})
 	m.notifier = newNotifier(m.Config, zap.NewNop())
 	probes := []ha.Probe{{Check: func(context.Context) (ha.ProbeVerdict, string) { checks++; return ha.ProbeHealthy, "" }}}
-	m.holdProbes(probes)
+	m.suspendProbes(probes)
 	for _, state := range []ha.State{ha.StateShadow, ha.StateStopped, ha.StateStarting, ha.StatePrimary} {
 		m.stateChanged(ha.StateChange{To: state})
 		probes[0].Check(t.Context())

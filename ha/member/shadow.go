@@ -31,8 +31,8 @@ func (m *Member) stateChanged(c ha.StateChange) {
 	}
 }
 
-// holdProbes keeps the probes from writing to a server that another HA tool controls.
-func (m *Member) holdProbes(probes []ha.Probe) {
+// suspendProbes keeps the probes from writing to a server that another HA tool controls.
+func (m *Member) suspendProbes(probes []ha.Probe) {
 	for i, p := range probes {
 		probes[i].Check = func(ctx context.Context) (ha.ProbeVerdict, string) {
 			if !m.inCharge() {

@@ -20,7 +20,7 @@ func writesBugs() []Mutation {
 			Name: "hold-off of a forced successor counted from the grant", Play: "W3-forced-successor-waits-after-its-promotion", Breaks: []string{"W3"},
 			Edits: []Edit{{"ha/mode_grant.go",
 				"if d.lock.history.Forced {",
-				"if d.lock.history.Forced && d.writes.holdOff < 0 {"}},
+				"if d.lock.history.Forced && d.writes.hush < 0 {"}},
 		},
 		{
 			Name: "lease counts for a primary that no member waits for", Play: "W3-lease-does-not-count-while-the-server-is-down", Breaks: []string{"W3"},
@@ -32,10 +32,10 @@ func writesBugs() []Mutation {
 			Name: "restarted manager does not wait for the former primary", Play: "W3-restarted-manager-waits-for-the-former-primary", Breaks: []string{"W3"},
 			Edits: []Edit{
 				{"ha/mode_grant_take.go",
-					"next.Hush = d.writes.holdOffFor(&next)",
-					"next.Hush = 0 * d.writes.holdOffFor(&next)"},
+					"next.Hush = d.writes.hushFor(&next)",
+					"next.Hush = 0 * d.writes.hushFor(&next)"},
 				{"ha/mode_grant_take.go",
-					"r.Origin = o.origin()\n\tr.Hush = max(d.writes.holdOffUntil.Sub(d.now), 0)",
+					"r.Origin = o.origin()\n\tr.Hush = max(d.writes.hushUntil.Sub(d.now), 0)",
 					"r.Origin = o.origin()"},
 			},
 		},
