@@ -36,9 +36,12 @@ func (c Config) describesGroup() bool {
 
 // createsGroupNode reports whether the DCF node will get all its settings from Parameters.
 func (c Config) createsGroupNode() bool {
-	_, err := os.Stat(filepath.Join(c.DataDir, "postgresql.conf"))
+	exists := func(name string) bool {
+		_, err := os.Stat(filepath.Join(c.DataDir, name))
+		return !errors.Is(err, fs.ErrNotExist)
+	}
 	mayGetAFile := c.Restore.Run != nil || c.FirstCopy != nil || c.AfterCopy != nil
-	return c.DCF && errors.Is(err, fs.ErrNotExist) && !mayGetAFile
+	return c.DCF && !exists("PG_VERSION") && !exists("postgresql.conf") && !mayGetAFile
 }
 
 // groupFaults returns the mistakes in Parameters with which the server starts, but its DCF node does not, or
