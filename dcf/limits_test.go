@@ -63,7 +63,7 @@ func TestLengthLimitsOfFiles(t *testing.T) {
 		}
 		found := dcf.Lint(text)
 		if found.Has(dcf.ReasonLineTooLong) != tt.line || found.Has(dcf.ReasonValueTooLong) != tt.toolong {
-			t.Errorf("%d bytes: %v", tt.size, found)
+			t.Errorf("%d bytes: %v; want line too long: %t, value too long: %t", tt.size, found, tt.line, tt.toolong)
 		}
 	}
 }

@@ -49,10 +49,10 @@ func TestMeshSettingsRoundTrip(t *testing.T) {
 		nodes := mustSettings(t, m)
 		back, found := dcf.Rebuild(nodes)
 		if len(found) > 0 {
-			t.Fatalf("seed %d: %v", seed, found)
+			t.Fatalf("seed %d: %v; want none", seed, found)
 		}
 		if !maps.Equal(back.Params, m.Params) || len(back.Members) != len(m.Members) {
-			t.Fatalf("seed %d: %+v", seed, back)
+			t.Fatalf("seed %d: %+v; want the parameters and members of the mesh", seed, back)
 		}
 		for i, got := range back.Members {
 			want := m.Members[i]

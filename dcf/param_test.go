@@ -53,7 +53,7 @@ func TestParamsMatchARealServer(t *testing.T) {
 			t.Errorf("%s: the default is refused: %v", p.Name, err)
 		}
 		if again, ok := dcf.ParamByName(p.Name); !ok || again != p {
-			t.Errorf("ParamByName(%s) = %+v, %v", p.Name, again, ok)
+			t.Errorf("ParamByName(%s) = %+v, %v; want the listed parameter", p.Name, again, ok)
 		}
 	}
 	if !slices.IsSorted(names) || len(names) != len(server) {
@@ -175,7 +175,7 @@ func TestSettingsCheck(t *testing.T) {
 func TestSettingsHaveTypes(t *testing.T) {
 	s := dcf.Settings{"dcf_election_timeout": "5", "dcf_mec_fragment_size": "64", "dcf_ssl": "false", "dcf_majority_groups": "1,2", "dcf_run_mode": "2"}
 	if d, err := s.Duration("dcf_election_timeout"); d != 5*time.Second || err != nil {
-		t.Errorf("Duration = %v, %v", d, err)
+		t.Errorf("Duration = %v, %v; want 5s", d, err)
 	}
 	if d, err := s.Duration("dcf_flow_control_disk_rawait_threshold"); d != 100*time.Millisecond || err != nil {
 		t.Errorf("Duration of a default = %v, %v", d, err)
@@ -187,7 +187,7 @@ func TestSettingsHaveTypes(t *testing.T) {
 		t.Errorf("Bytes of a default = %v, %v", n, err)
 	}
 	if on, err := s.Bool("dcf_ssl"); on || err != nil {
-		t.Errorf("Bool = %v, %v", on, err)
+		t.Errorf("Bool = %v, %v; want false", on, err)
 	}
 	if g, err := s.MajorityGroups(); g.String() != "1,2" || err != nil {
 		t.Errorf("MajorityGroups = %v, %v; want g.String() = \"1,2\" and no error", g, err)

@@ -84,7 +84,7 @@ func TestRealValuesRoundTripExactly(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, text)
 		}
 		if found := dcf.Lint(strings.TrimSpace(text)); len(found) > 0 {
-			t.Errorf("%s: Lint = %v", name, found)
+			t.Errorf("%s: Lint = %v; want no problems", name, found)
 		}
 		if again := mustParse(t, c.Canonical()); !again.Equal(c) {
 			t.Errorf("%s: canonical form %s means something else", name, c.Canonical())
@@ -98,7 +98,7 @@ func TestRealClustersAreValid(t *testing.T) {
 		if name == "all fields" { // a single node that exercises every key
 			var found dcf.Problems
 			if !errors.As(err, &found) || len(found) != 1 || found[0].Reason != dcf.ReasonFewVoters {
-				t.Errorf("%s: Validate = %v", name, err)
+				t.Errorf("%s: Validate = %v; want only ReasonFewVoters", name, err)
 			}
 			continue
 		}
@@ -121,7 +121,7 @@ func TestPublishedConfigIsCanonical(t *testing.T) {
 		dcf.Node{ID: 2, Addr: netip.MustParseAddrPort("192.168.0.22:16683"), Role: dcf.RoleFollower},
 		dcf.Node{ID: 3, Addr: netip.MustParseAddrPort("192.168.0.23:16683"), Role: dcf.RoleFollower})
 	if built.String() != article(t) {
-		t.Errorf("built: %s", built)
+		t.Errorf("built: %s; want the text of the article", built)
 	}
 }
 
@@ -160,7 +160,7 @@ func TestChangePreservesTheRemainingText(t *testing.T) {
 		t.Errorf("Extra(zone) = %q, %v", value, ok)
 	}
 	if got := c.Canonical(); !strings.HasPrefix(got, `[{"stream_id":1,"node_id":1,"ip":"::1","port":5,"role":"LEADER","zone":{"a":1}},`) {
-		t.Errorf("canonical: %s", got)
+		t.Errorf("canonical: %s; want the keys in canonical order, with the unknown one last", got)
 	}
 }
 
@@ -175,7 +175,7 @@ func TestEmptyListKeepsItsSpaces(t *testing.T) {
 			t.Errorf("%q with nodes prints as %q", text, c.String())
 		}
 		if found := c.Check(); !found.Has(dcf.ReasonFewVoters) || (dcf.Config{}).Check()[0].Reason != dcf.ReasonNoNodes {
-			t.Errorf("Check = %v", found)
+			t.Errorf("Check = %v; want ReasonFewVoters, and ReasonNoNodes for an empty list", found)
 		}
 	}
 }

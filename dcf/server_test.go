@@ -42,7 +42,7 @@ func TestParseServerAgreesWithTheLibrary(t *testing.T) {
 		_, text, _ := strings.Cut(a.question, " ") // drop the node's own ID
 		refused := strings.Contains(a.result, "errno=800")
 		if got := dcf.ParseServer(text); (got.Outcome == dcf.OutcomeRefused) != refused {
-			t.Errorf("%s\n%s\ngot %+v", text, a.result, got)
+			t.Errorf("%s\n%s\ngot %+v\nwant refused: %t", text, a.result, got, refused)
 		}
 		// The library must accept every text that Parse and Check accept. It may still reject the
 		// local node ID or address, which cannot be validated from the text alone.

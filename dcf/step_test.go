@@ -128,7 +128,7 @@ func TestStepsRespectTheServerLimit(t *testing.T) {
 		return dcf.ConfigOf(nodes...)
 	}
 	if _, found := dcf.Steps(group(1), group(5)); !found.Has(dcf.ReasonTooManyNodes) {
-		t.Errorf("found %v", found)
+		t.Errorf("found %v; want ReasonTooManyNodes", found)
 	}
 }
 

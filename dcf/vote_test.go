@@ -194,7 +194,7 @@ func TestMinorityVotes(t *testing.T) {
 		v := voters(tt.nodes).Votes(dcf.ServerStream)
 		got, err := v.MinorityVotes(tt.survivors...)
 		if got != tt.want || (err == nil) != (tt.fault == "") || err != nil && !strings.Contains(err.Error(), tt.fault) {
-			t.Errorf("%q, survivors %v: %d, %v", tt.nodes, tt.survivors, got, err)
+			t.Errorf("%q, survivors %v: %d, %v; want %d, or an error with %q", tt.nodes, tt.survivors, got, err, tt.want, tt.fault)
 		}
 		if err == nil && v.CheckMinorityVotes(got) != nil {
 			t.Errorf("%q: the library refuses %d votes", tt.nodes, got)
@@ -223,7 +223,7 @@ func TestCanBecomePassive(t *testing.T) {
 	}
 	for _, tt := range tests {
 		if err := voters(tt.nodes).Votes(dcf.ServerStream).CanBecomePassive(tt.id); (err == nil) != tt.ok {
-			t.Errorf("%q, node %d: %v", tt.nodes, tt.id, err)
+			t.Errorf("%q, node %d: %v; want success: %t", tt.nodes, tt.id, err, tt.ok)
 		}
 	}
 }
@@ -231,7 +231,7 @@ func TestCanBecomePassive(t *testing.T) {
 func TestParseGroups(t *testing.T) {
 	for _, text := range []string{"", "1", "1,2", "0,2147483647"} {
 		if g, err := dcf.ParseGroups(text); err != nil || g.String() != text {
-			t.Errorf("ParseGroups(%q) = %v, %v", text, g, err)
+			t.Errorf("ParseGroups(%q) = %v, %v; want the same text", text, g, err)
 		}
 	}
 	for _, text := range []string{",", "1,", "x", "1, 2", "-1", "+1", "1,1", "2147483648"} {

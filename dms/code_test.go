@@ -76,7 +76,7 @@ func TestCode(t *testing.T) {
 		18000: {dms.AreaReform, dms.AreaUnknown},
 	} {
 		if limit.Area() != areas[0] || (limit+1).Area() != areas[1] {
-			t.Errorf("around %d: %s, %s", int(limit), limit.Area(), (limit + 1).Area())
+			t.Errorf("around %d: %s, %s; want %s, %s", int(limit), limit.Area(), (limit + 1).Area(), areas[0], areas[1])
 		}
 	}
 	if _, err := dms.ParseCode("ERRNO_DSS"); !errors.Is(err, dms.ErrFormat) {

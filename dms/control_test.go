@@ -95,7 +95,7 @@ func TestDamagedControlPageIsRejected(t *testing.T) {
 	binary.LittleEndian.PutUint32(later[32:], crc32.Checksum(later[:32], crc32.MakeTable(crc32.Castagnoli)))
 	var c dms.Control
 	if err := c.UnmarshalBinary(later); !errors.Is(err, dms.ErrFormat) || c != (dms.Control{}) {
-		t.Errorf("layout 2: %+v, %v", c, err)
+		t.Errorf("layout 2: %+v, %v; want the zero value and ErrFormat", c, err)
 	}
 	if err := c.UnmarshalBinary(good); err != nil || c.Primary != 1 {
 		t.Errorf("UnmarshalBinary of a valid page = %+v, %v; want primary 1", c, err)

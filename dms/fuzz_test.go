@@ -87,7 +87,7 @@ func FuzzControl(f *testing.F) {
 			t.Fatal(err)
 		}
 		if back, err := dms.ParseControl(again); err != nil || back != c {
-			t.Errorf("%+v became %+v, %v", c, back, err)
+			t.Errorf("%+v became %+v, %v; want the same value", c, back, err)
 		}
 	})
 }
@@ -113,7 +113,7 @@ func FuzzInfo(f *testing.F) {
 			t.Fatal(err)
 		}
 		if back, err := dms.ParseInfoJSON(written); err != nil || !reflect.DeepEqual(back, info) {
-			t.Errorf("%s\nbecame %s, %v", text, written, err)
+			t.Errorf("%s\nbecame %s, %v\nwant the same value", text, written, err)
 		}
 	})
 }
@@ -129,7 +129,7 @@ func FuzzJudgement(f *testing.F) {
 		}
 		back, ok, err := dms.ParseJudgement(j.String())
 		if err != nil || !ok || back.String() != j.String() {
-			t.Errorf("%q became %q, %v, %v", j, back, ok, err)
+			t.Errorf("%q became %q, %v, %v; want the same value", j, back, ok, err)
 		}
 	})
 }
@@ -149,7 +149,7 @@ func FuzzResource(f *testing.F) {
 		quoted := `"` + strings.NewReplacer(`"`, `""`, `\`, `\\`).Replace(text) + `"`
 		got, err := q.Row([]string{"(" + quoted + ",0,3,1,2,255,1,0,1,3,2,1234,24,0,1,255,0,2)"})
 		if err != nil || got.ID != text {
-			t.Errorf("%q became %q, %v", text, got.ID, err)
+			t.Errorf("%q became %q, %v; want the same value", text, got.ID, err)
 		}
 	})
 }

@@ -66,7 +66,7 @@ func TestInapplicableFactsAreOmitted(t *testing.T) {
 	if got := info.Facts(); slices.ContainsFunc(got, func(f dms.Fact) bool {
 		return strings.HasSuffix(f.Name, "MOTE_ID") || strings.HasSuffix(f.Name, "(us)")
 	}) || len(got) != 23 {
-		t.Errorf("%d facts: %v", len(got), got)
+		t.Errorf("%d facts: %v; want 23", len(got), got)
 	}
 }
 
@@ -181,6 +181,6 @@ func TestStepsHaveTheirNumbers(t *testing.T) {
 		}
 	}
 	if len(seen) != 77 || dms.StepNone.IsKnown() || !dms.StepSelfFail.IsFailure() {
-		t.Errorf("%d steps", len(seen))
+		t.Errorf("%d steps; want 77, with StepNone unknown and StepSelfFail a failure", len(seen))
 	}
 }

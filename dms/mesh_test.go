@@ -56,7 +56,7 @@ func TestMeshSettingsRoundTrip(t *testing.T) {
 		nodes := mustSettings(t, m)
 		back, found := dms.Rebuild(nodes, dms.Newest)
 		if len(found) > 0 {
-			t.Fatalf("seed %d: %v", seed, found)
+			t.Fatalf("seed %d: %v; want none", seed, found)
 		}
 		if !maps.Equal(back.Params, m.Params) || !slices.Equal(back.Members, m.Members) {
 			t.Fatalf("seed %d:\n got %+v\nwant %+v", seed, back, m)
@@ -177,6 +177,6 @@ func TestRebuildListsContradictions(t *testing.T) {
 	}
 	m, found := dms.Rebuild([]dms.NodeSettings{{Name: "x", Settings: dms.Settings{"ss_interconnect_url": "x"}}}, dms.Newest)
 	if len(m.Members) > 0 || !found.Has(dms.ReasonNotThreeParts) || !found.Has(dms.ReasonNotEnabled) {
-		t.Errorf("nonsense: %+v, %v", m, found)
+		t.Errorf("nonsense: %+v, %v; want no members, ReasonNotThreeParts and ReasonNotEnabled", m, found)
 	}
 }

@@ -144,7 +144,7 @@ func TestChanges(t *testing.T) {
 			got = append(got, c.Param.Name+": "+c.Old+" -> "+c.New)
 		}
 		if text := strings.Join(got, "\n"); text != tt.want || dms.ApplyOf(changes) != tt.apply {
-			t.Errorf("%s: %s, at %s", tt.name, text, dms.ApplyOf(changes))
+			t.Errorf("%s: %s, at %s; want %s, at %s", tt.name, text, dms.ApplyOf(changes), tt.want, tt.apply)
 		}
 	}
 }
@@ -189,7 +189,7 @@ func TestParamCheck(t *testing.T) {
 	for text, ok := range map[string]bool{"": true, "0 3": true, " 10  10 ": true, "3 0": false, "1": false,
 		"1 2 3": false, "0 256": false, "a b": false, "1\t2": false} {
 		if err := cores.Check(text); (err == nil) != ok {
-			t.Errorf("cores %q: %v", text, err)
+			t.Errorf("cores %q: %v; want success: %t", text, err, ok)
 		}
 	}
 }

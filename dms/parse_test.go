@@ -116,7 +116,7 @@ func TestParseReportsAllProblemsWithOffsets(t *testing.T) {
 func TestSixtyFourEntriesAreRead(t *testing.T) {
 	text := urlOf(64).String()
 	if u := mustParse(t, text); len(u.Instances) != 64 || u.String() != text {
-		t.Errorf("%d instances", len(u.Instances))
+		t.Errorf("%d instances; want 64, and the same text", len(u.Instances))
 	}
 	// Entries after the 64th are counted but not parsed.
 	_, err := dms.Parse(text + ",x,y")
@@ -169,7 +169,7 @@ func TestURLAsText(t *testing.T) {
 		t.Error("a clone shares its memory")
 	}
 	if i, ok := u.Instance(2); !ok || i.String() != "2:10.0.0.3:1611" {
-		t.Errorf("Instance(2) = %v, %v", i, ok)
+		t.Errorf("Instance(2) = %v, %v; want 2:10.0.0.3:1611", i, ok)
 	}
 	if _, ok := u.Instance(3); ok {
 		t.Error("instance 3 found")
@@ -203,7 +203,7 @@ func TestCheckFindsConflictsBetweenEntries(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", tt.name, got, tt.want)
 		}
 		if (found.Err() == nil) != (tt.want == "" || tt.name == "loopback among others") {
-			t.Errorf("%s: Err = %v", tt.name, found.Err())
+			t.Errorf("%s: Err = %v; want an error exactly if a problem is fatal", tt.name, found.Err())
 		}
 	}
 	if got := lines(dms.URL{}.Check(dms.Newest)); got != `-1/-1//"" no-instances` {

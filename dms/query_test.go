@@ -50,7 +50,7 @@ func TestQueriesMatchTheGoldenFile(t *testing.T) {
 		for _, name := range []string{"reform", "info", "last", "page", "on-demand", "cache", "io", "pages", "locks"} {
 			q := questions(r)[name]
 			if q.err != nil && !errors.Is(q.err, dms.ErrUnsupported) {
-				t.Errorf("%s in %s: %v", name, r, q.err)
+				t.Errorf("%s in %s: %v; want nil or ErrUnsupported", name, r, q.err)
 			}
 			if same := before[name]; same.sql == q.sql && r != dms.V311 {
 				continue

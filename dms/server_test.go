@@ -121,7 +121,7 @@ func TestLintKnowsTheLimitsOfTools(t *testing.T) {
 	}{{330, false, false, false}, {331, true, false, false}, {999, true, false, false}, {1000, true, true, false}, {1022, true, true, false}, {1023, true, true, true}} {
 		found := dms.Lint(sized(tt.size), dms.Newest)
 		if found.Has(dms.ReasonInitdbTooLong) != tt.initdb || found.Has(dms.ReasonLineTooLong) != tt.line || found.Has(dms.ReasonValueTooLong) != tt.value {
-			t.Errorf("%d bytes: %v", tt.size, found)
+			t.Errorf("%d bytes: %v; want too long for gs_initdb: %t, for a line: %t, for a value: %t", tt.size, found, tt.initdb, tt.line, tt.value)
 		}
 	}
 }

@@ -147,7 +147,7 @@ func TestAlternativeSpellingsAreParsed(t *testing.T) {
 func TestInstanceSet(t *testing.T) {
 	s := dms.SetOf(3, 0, 63, 64, -1, 3)
 	if s.Len() != 3 || !s.Has(0) || !s.Has(63) || s.Has(64) || s.Has(-1) || s.Has(1) || s.String() != "0,3,63" {
-		t.Errorf("%v has %d", s, s.Len())
+		t.Errorf("%v has %d; want exactly 0, 3 and 63", s, s.Len())
 	}
 	for _, want := range []dms.InstanceSet{0, 1, s, ^dms.InstanceSet(0)} {
 		text, err := want.MarshalText()

@@ -17,7 +17,7 @@ func FuzzLogLine(f *testing.F) {
 	f.Add(uint32(0), uint32(300), uint32(0), "", "", "", []byte{})
 	f.Fuzz(func(t *testing.T, log, level, line uint32, file, module, text string, hostile []byte) {
 		if l, ok := parseLogLine(hostile); ok && len(hostile) < 15 {
-			t.Errorf("%q became %+v", hostile, l)
+			t.Errorf("%q became %+v; want a refusal of fewer than 15 bytes", hostile, l)
 		}
 		if strings.Contains(file+module+text, "\x00") {
 			return
@@ -30,7 +30,7 @@ func FuzzLogLine(f *testing.F) {
 		l, ok := parseLogLine(b)
 		if !ok || l.Debug != (log == 1) || l.Level != LogLevel(min(level, 255)) || l.Line != int(int32(line)) ||
 			!strings.HasSuffix(file, l.File) || l.Module != module || l.Text != strings.TrimSpace(text) {
-			t.Errorf("%q became %+v", b, l)
+			t.Errorf("%q became %+v; want the fields that were encoded", b, l)
 		}
 	})
 }

@@ -69,7 +69,7 @@ func TestVGsAreNotRenumbered(t *testing.T) {
 		}
 	}
 	if g, ok := v.Get("+log"); !ok || g.ID != 1 {
-		t.Errorf("Get = %+v", g)
+		t.Errorf("Get = %+v; want the group with ID 1", g)
 	}
 }
 

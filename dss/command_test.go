@@ -220,7 +220,7 @@ func TestFailedCommandsMapToErrors(t *testing.T) {
 		t.Errorf("Latches = %+v, %v; want instance 1 and volume group data", l, err)
 	}
 	if text := cmd.file("calls"); strings.Contains(text, "s3cr3t") {
-		t.Errorf("calls: %s", text)
+		t.Errorf("calls: %s; want no password", text)
 	}
 }
 
@@ -281,7 +281,7 @@ func TestCommandsStopWhenCanceled(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{"reghl": "echo $$ > \"$DSS_HOME/pid\"; sleep 600", "getstatus": "sleep 600"})
 	cmd.Timeout = 50 * time.Millisecond
 	if _, err := cmd.Status(t.Context()); !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, dss.ErrUncertain) {
-		t.Errorf("Status: %v", err)
+		t.Errorf("Status: %v; want a timeout that is not uncertain", err)
 	}
 	if err := cmd.Register(t.Context()); !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, dss.ErrUncertain) {
 		t.Errorf("Register: %v; want DeadlineExceeded and ErrUncertain", err)
@@ -346,7 +346,7 @@ func TestCmdValidation(t *testing.T) {
 			t.Errorf("Validate of %+v = %v, want %d problems", test.cmd, err, test.want)
 		}
 		if _, got := test.cmd.Status(t.Context()); (got == nil) || err != nil && got.Error() != err.Error() {
-			t.Errorf("Status: %v", got)
+			t.Errorf("Status: %v; want the same error as before", got)
 		}
 	}
 	missing := dss.Cmd{Path: "/nonexistent/dsscmd", Home: "/opt/dss"}

@@ -75,7 +75,7 @@ func FuzzMend(f *testing.F) {
 			t.Fatalf("Mend changed %q to %q, and a second Mend to %q for %v", text, c, again, more)
 		}
 		if strings.Count(c.String(), "\n") != strings.Count(text, "\n") {
-			t.Fatalf("%q became %q", text, c)
+			t.Fatalf("%q became %q; want the same number of lines", text, c)
 		}
 	})
 }

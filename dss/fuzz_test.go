@@ -116,7 +116,7 @@ func FuzzNodes(f *testing.F) {
 		}
 		again, err := dss.ParseNodes(nodes.String())
 		if nodes.String() != text || err != nil || !again.Equal(nodes) || strings.ContainsAny(text, " \t\n") {
-			t.Errorf("%q gives %v, %v", text, nodes, err)
+			t.Errorf("%q gives %v, %v; want the same nodes, without white space", text, nodes, err)
 		}
 		if p, _ := dss.ParamByName("DSS_NODES_LIST", release.V700RC2); len(text) < 1024 && p.Check(text) != nil {
 			t.Errorf("ParseNodes accepts %q, but the check of DSS_NODES_LIST returns %v", text, p.Check(text))
@@ -144,10 +144,10 @@ func FuzzValue(f *testing.F) {
 			return
 		}
 		if back, err := p.Parse(v.String()); err != nil || back != v {
-			t.Errorf("%s = %q: %q became %q, %v", name, text, v, back, err)
+			t.Errorf("%s = %q: %q became %q, %v; want the same value", name, text, v, back, err)
 		}
 		if err := p.CheckSetcfg(text); err == nil && p.Apply != dss.ApplySetcfg {
-			t.Errorf("%s: setcfg", name)
+			t.Errorf("%s: setcfg; want a refusal of a parameter that setcfg cannot change", name)
 		}
 	})
 }

@@ -65,14 +65,14 @@ func TestInstOfRealServersHasNoProblems(t *testing.T) {
 			t.Errorf("%s: Lint = %v, want no problems", name, found)
 		}
 		if id, err := c.InstanceID(); id != i || err != nil {
-			t.Errorf("InstanceID() = %d, %v", id, err)
+			t.Errorf("InstanceID() = %d, %v; want %d", id, err, i)
 		}
 		nodes, err := c.Nodes()
 		if err != nil || nodes.String() != "0:127.0.0.1:17102,1:127.0.0.1:18102" || nodes.IsSolo() {
-			t.Errorf("Nodes() = %v, %v", nodes, err)
+			t.Errorf("Nodes() = %v, %v; want two nodes, on ports 17102 and 18102", nodes, err)
 		}
 		if socket, err := c.Socket(); socket != "/opt/omm/dss_home"+intText(i)+"/.dss_unix_d_socket" || err != nil {
-			t.Errorf("Socket() = %q, %v", socket, err)
+			t.Errorf("Socket() = %q, %v; want the socket in the instance's home", socket, err)
 		}
 		for name, want := range map[string]string{"_log_level": "255", "MES_WAIT_TIMEOUT": "10000", "STORAGE_MODE": "DISK", "_LOG_MAX_FILE_SIZE": "256M"} {
 			if v, err := c.Value(name, release.V700RC2); v.String() != want || err != nil {
@@ -94,7 +94,7 @@ func TestLintOfAPublishedGuide(t *testing.T) {
 	nodes, err := c.Nodes()
 	var first dss.Problem
 	if nodes != nil || !errors.Is(err, dss.ErrInvalid) || !errors.As(err, &first) || first.Line != 3 || first.Offset != 18 {
-		t.Errorf("Nodes() = %v, %+v", nodes, first)
+		t.Errorf("Nodes() = %v, %+v; want ErrInvalid at line 3, offset 18", nodes, first)
 	}
 	if n := c.Rename("disk_lock_file_path", "_DISK_LOCK_FILE_PATH"); n != 1 {
 		t.Errorf("Rename = %d; want 1", n)
@@ -217,10 +217,10 @@ func TestParameterTableIsConsistent(t *testing.T) {
 			}
 			last = p.Name
 			if err := p.Check(p.Default); err != nil && p.Kind != dss.KindPath {
-				t.Errorf("%s, %s: default: %v", r, p.Name, err)
+				t.Errorf("%s, %s: default: %v; want a valid default", r, p.Name, err)
 			}
 			if got, ok := dss.ParamByName(p.Name, r); !ok || got != p {
-				t.Errorf("ParamByName(%s) = %+v", p.Name, got)
+				t.Errorf("ParamByName(%s) = %+v; want the listed parameter", p.Name, got)
 			}
 			if !dss.ParamReleases(p.Name).Has(r) {
 				t.Errorf("ParamReleases(%s) has no %s", p.Name, r)
@@ -230,7 +230,7 @@ func TestParameterTableIsConsistent(t *testing.T) {
 			t.Errorf("%s has %d parameters, want %d", r, n, want)
 		}
 		if dss.HasDSS(r) != (n > 0) {
-			t.Errorf("HasDSS(%s)", r)
+			t.Errorf("HasDSS(%s); want %t", r, n > 0)
 		}
 	}
 	check(t, "3.1.1", dss.SetcfgNames(release.V311), []string{"_AUDIT_BACKUP_FILE_COUNT", "_AUDIT_LEVEL", "_AUDIT_MAX_FILE_SIZE",
@@ -269,7 +269,7 @@ func TestSecretsAreOmitted(t *testing.T) {
 	messages := []error{c.Lint(now), broken.Lint(now), err, p.Check("s3cr3t\n"), p.CheckSetcfg("s3cr3t"), c.Set("SSL_PWD_CIPHERTEXT", " s3cr3t"), c.Set("SSL_PWD_CIPHERTEXT", "s3cr3t\n")}
 	for i, err := range messages {
 		if err == nil || strings.Contains(strings.ToLower(err.Error()), "s3cr3t") {
-			t.Errorf("message %d: %v", i, err)
+			t.Errorf("message %d: %v; want an error without the secret", i, err)
 		}
 	}
 }
@@ -287,13 +287,13 @@ func TestSetKeepsEverythingElse(t *testing.T) {
 			t.Errorf("Set(%s): %v\n got %q\nwant %q", test.name, err, c, test.want)
 		}
 		if s, ok := c.Get(test.name); !ok || s.Value != test.value {
-			t.Errorf("Get(%s) = %+v", test.name, s)
+			t.Errorf("Get(%s) = %+v; want the value %q", test.name, s, test.value)
 		}
 	}
 	c := dss.ParseInst("f", text)
 	for name, value := range map[string]string{"A B": "1", "": "1", "IFILE": "/x", "INST_ID": "1\n2", "LOG_HOME": " x", "SSL_CA": strings.Repeat("x", 1024)} {
 		if err := c.Set(name, value); !errors.Is(err, dss.ErrInvalid) || c.String() != text {
-			t.Errorf("Set(%q): %v, %q", name, err, c)
+			t.Errorf("Set(%q): %v, %q; want ErrInvalid, and an unchanged file", name, err, c)
 		}
 	}
 	if n := c.Unset("_shm_key"); n != 2 {
@@ -321,7 +321,7 @@ func TestInstanceFileFollowsIncludes(t *testing.T) {
 	}
 	check(t, "problems", codes(c.Lint(now)), []string{"2:NOSUCH:unknown-key", "3:IFILE:include", "3:IFILE:include", "4:IFILE:include"})
 	if s, ok := c.Get("_log_level"); !ok || s.Value != "1" || s.Line != 1 || s.File != filepath.Join(dir, "more.ini") {
-		t.Errorf("Get = %+v", s)
+		t.Errorf("Get = %+v; want the value 1 from line 1 of more.ini", s)
 	}
 	if err := c.Set("_LOG_LEVEL", "3"); !errors.Is(err, dss.ErrOverridden) {
 		t.Errorf("Set: %v; want ErrOverridden", err)

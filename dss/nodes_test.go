@@ -54,7 +54,7 @@ func TestLintNodes(t *testing.T) {
 		check(t, test.text, places(found), test.want)
 		nodes, err := dss.ParseNodes(test.text)
 		if (err == nil) != (len(found.Fatal()) == 0) || (err == nil) != (nodes != nil) {
-			t.Errorf("ParseNodes(%q) = %v, %v", test.text, nodes, err)
+			t.Errorf("ParseNodes(%q) = %v, %v; want either nodes or a fatal problem", test.text, nodes, err)
 		}
 		if err == nil && nodes.String() != test.text {
 			t.Errorf("%q is printed as %q", test.text, nodes)
@@ -68,7 +68,7 @@ func TestNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, ok := nodes.Get(1); !ok || got != (dss.Instance{ID: 1, Addr: netip.MustParseAddrPort("10.0.0.2:1612")}) {
-		t.Errorf("Get(1) = %v", got)
+		t.Errorf("Get(1) = %v; want 10.0.0.2:1612", got)
 	}
 	if _, ok := nodes.Get(2); ok {
 		t.Error("Get(2) finds something")
@@ -83,7 +83,7 @@ func TestNodes(t *testing.T) {
 	}
 	var back map[string]dss.Nodes
 	if err := json.Unmarshal(text, &back); err != nil || !back["a"].Equal(nodes) {
-		t.Errorf("%s gives %v, %v", text, back, err)
+		t.Errorf("%s gives %v, %v; want the same value", text, back, err)
 	}
 	if err := json.Unmarshal([]byte(`{"a":"0:x:1"}`), &back); !errors.Is(err, dss.ErrInvalid) {
 		t.Errorf("a wrong list: %v; want ErrInvalid", err)

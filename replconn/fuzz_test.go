@@ -19,7 +19,7 @@ func readingsHold(t testing.TB, text string) {
 	if err != nil {
 		var bad *replconn.ParseError
 		if !errors.As(err, &bad) || len(bad.Problems) == 0 || !v.IsEmpty() {
-			t.Fatalf("Parse(%q) = %v, %v", text, v, err)
+			t.Fatalf("Parse(%q) = %v, %v; want an empty value and a ParseError with problems", text, v, err)
 		}
 		for _, p := range bad.Problems {
 			if p.Offset < 0 || p.Offset+len(p.Text) > len(text) || !strings.EqualFold(text[p.Offset:p.Offset+len(p.Text)], p.Text) {
@@ -30,7 +30,7 @@ func readingsHold(t testing.TB, text string) {
 		canonicalHolds(t, v)
 		doc, err := replconn.ParseDocument(text)
 		if err != nil || doc.String() != text || !doc.Value().Equal(v) {
-			t.Fatalf("ParseDocument(%q) = %q, %v", text, doc, err)
+			t.Fatalf("ParseDocument(%q) = %q, %v; want the same text and value", text, doc, err)
 		}
 	}
 	server, ctl := replconn.ParseServer(text), replconn.ParseGsCtl(text)
@@ -166,7 +166,7 @@ func FuzzReload(f *testing.F) {
 		running := replconn.Running{Mode: replconn.Mode(mode % 3), Receiver: two}
 		e := replconn.Reload(old, old.With(two, after), running)
 		if len(e.Changes) > 1 || (len(e.Changes) == 1) != (before != after) {
-			t.Fatalf("%q to %q: %+v", before, after, e)
+			t.Fatalf("%q to %q: %+v; want one change exactly if the values differ", before, after, e)
 		}
 		for _, slot := range e.Kept {
 			if slices.Contains(e.SendersEnded, slot) {

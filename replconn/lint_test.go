@@ -85,7 +85,7 @@ func TestLintReportsParserDisagreements(t *testing.T) {
 func TestFindingsCanBeChosen(t *testing.T) {
 	found := replconn.Settings{}.With(replconn.Own(1), base).With(replconn.Own(2), full).Lint()
 	if len(found) != 1 || !found.Has(replconn.CodeRefuses) || found.Has(replconn.CodeOverrun) {
-		t.Errorf("got %s", found)
+		t.Errorf("got %s; want only CodeRefuses", found)
 	}
 	if len(found.Of(replconn.ReaderServer, replconn.ReaderCM)) != 0 || len(found.Of(replconn.ReaderSDR)) != 1 {
 		t.Errorf("Of does not choose by reader")

@@ -46,7 +46,7 @@ func settingsOf(t testing.TB, m replconn.Mesh) []replconn.MemberSettings {
 func TestEndpointsAreDerivedAsTheToolsDo(t *testing.T) {
 	e := endpoint(t, "fe80::1%eth0", 5432)
 	if e.Port != 5433 || e.HeartbeatPort != 5437 || e.ServicePort != 5436 || e.String() != "[fe80::1%eth0]:5433" {
-		t.Errorf("got %+v", e)
+		t.Errorf("got %+v; want [fe80::1%%eth0]:5433, with the heartbeat on 5437 and the service on 5436", e)
 	}
 	for _, port := range []uint16{0, 65531, 65535} {
 		if e, err := replconn.DeriveEndpoint(host(t, "a"), port); err == nil {
@@ -65,7 +65,7 @@ func TestMeshWritesEveryKindOfLink(t *testing.T) {
 	const to2 = local + "remotehost=10.0.0.2 remoteport=5433 remoteheartbeatport=5437 remoteservice=5436 remotenodeid=2 remoteuwalhost=10.1.0.2 remoteuwalport=9000"
 	const to3 = local + "remotehost=10.0.0.3 remoteport=6433 remoteheartbeatport=6437 remoteservice=6436"
 	if one, two := got[0].Settings.Get(replconn.Own(1)), got[0].Settings.Get(replconn.Own(2)); one != to2 || two != to3+" iscascade=true" {
-		t.Errorf("got\n%s\n%s", one, two)
+		t.Errorf("got\n%s\n%s\nwant channels to m2 and to the cascade standby m3", one, two)
 	}
 
 	m = three(t)

@@ -63,7 +63,7 @@ func TestParseReadsEveryField(t *testing.T) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 	if v.String() != text {
-		t.Errorf("prints %s", v)
+		t.Errorf("prints %s; want the same text", v)
 	}
 }
 
@@ -82,15 +82,15 @@ func TestParseAcceptsAnySpacingAndOrder(t *testing.T) {
 	} {
 		got, err := replconn.Parse(text)
 		if err != nil || !got.Equal(want) {
-			t.Errorf("Parse(%q) = %v, %v", text, got, err)
+			t.Errorf("Parse(%q) = %v, %v; want the value in the table", text, got, err)
 		}
 		if got.String() != base {
-			t.Errorf("%q prints %q", text, got)
+			t.Errorf("%q prints %q; want %q", text, got, base)
 		}
 	}
 	for _, blank := range []string{"", " ", "    "} {
 		if v, err := replconn.Parse(blank); err != nil || !v.IsEmpty() || v.String() != "" {
-			t.Errorf("Parse(%q) = %v, %v", blank, v, err)
+			t.Errorf("Parse(%q) = %v, %v; want an empty value", blank, v, err)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestParseReportsEveryProblemWithItsOffset(t *testing.T) {
 		v, err := replconn.Parse(tt.text)
 		var got *replconn.ParseError
 		if !errors.As(err, &got) || !errors.Is(err, replconn.ErrInvalid) || !v.IsEmpty() {
-			t.Errorf("%s: Parse = %v, %v", tt.name, v, err)
+			t.Errorf("%s: Parse = %v, %v; want no value, and ErrInvalid", tt.name, v, err)
 			continue
 		}
 		if len(got.Problems) != len(tt.want) {
@@ -185,7 +185,7 @@ func TestHostsThatAChannelCanCarry(t *testing.T) {
 		"db1.example.com", "1host", "node_1-x", "1.2.3.x"} {
 		h, err := replconn.ParseHost(s)
 		if err != nil || h.String() != s || h.IsZero() {
-			t.Errorf("ParseHost(%q) = %v, %v", s, h, err)
+			t.Errorf("ParseHost(%q) = %v, %v; want the same text", s, h, err)
 		}
 		var back replconn.Host
 		if text, _ := h.MarshalText(); back.UnmarshalText(text) != nil || back != h {
@@ -253,7 +253,7 @@ func TestValueTextRejectsValuesThatDoNotRoundTrip(t *testing.T) {
 		bad := good
 		edit(&bad)
 		if text, err := replconn.ValueOf(bad).MarshalText(); !errors.Is(err, replconn.ErrInvalid) || text != nil {
-			t.Errorf("%s: MarshalText = %q, %v", name, text, err)
+			t.Errorf("%s: MarshalText = %q, %v; want no value, and ErrInvalid", name, text, err)
 		}
 	}
 	v := replconn.ValueOf(good, good.Mirror())

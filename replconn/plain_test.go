@@ -52,7 +52,7 @@ func TestCodesAreCompleteAndDifferent(t *testing.T) {
 	}
 	for _, text := range []string{"disable", "allow", "prefer", "require", "verify-ca", "verify-full"} {
 		if m, err := replconn.ParseSSLMode(text); err != nil || m.String() != text {
-			t.Errorf("ParseSSLMode(%q) = %v, %v", text, m, err)
+			t.Errorf("ParseSSLMode(%q) = %v, %v; want the same text", text, m, err)
 		}
 	}
 	if m, err := replconn.ParseSSLMode(""); err == nil {
@@ -106,7 +106,7 @@ func TestSettingsFindFreeSlots(t *testing.T) {
 	for n := 1; n <= replconn.SlotsPerKind; n++ {
 		slot, ok := s.Free(false)
 		if !ok || slot != replconn.Own(n) {
-			t.Fatalf("free: %s, %v", slot, ok)
+			t.Fatalf("free: %s, %v; want %s", slot, ok, replconn.Own(n))
 		}
 		s = s.With(slot, base)
 	}
@@ -124,7 +124,7 @@ func TestSettingsFindFreeSlots(t *testing.T) {
 func TestExtrasKeepTheirOrder(t *testing.T) {
 	e := replconn.Extras{}.With("b", "1").With("a", "2").With("b", "3")
 	if e.String() != "b=3 a=2" || e.With("b", "").String() != "a=2" || e.With("c", "") != e || e.IsEmpty() {
-		t.Errorf("got %q", e)
+		t.Errorf("got %q; want b=3 a=2, from which an empty value removes a key", e)
 	}
 	if v, ok := e.Get("a"); !ok || v != "2" {
 		t.Errorf("a is %q, %v", v, ok)

@@ -102,7 +102,7 @@ func TestReloadPredictsTheServersBehavior(t *testing.T) {
 		for _, c := range got.Changes {
 			kinds = append(kinds, c.Change)
 			if c.Refused != (tt.name == "a value that does not pass") {
-				t.Errorf("%s: %s refused: %v", tt.name, c.Slot, c.Refused)
+				t.Errorf("%s: %s refused: %v; want a refusal only of the invalid value", tt.name, c.Slot, c.Refused)
 			}
 		}
 		if !reflect.DeepEqual(kinds, tt.changes) {

@@ -160,7 +160,7 @@ func TestPollFindsTwoFieldsInFront(t *testing.T) {
 	} {
 		p, missing, ok := replconn.PollCM(tt.text)
 		if ok != (tt.missing == "") || missing != tt.missing || ok && (p.Host != tt.host || p.Port != tt.port) {
-			t.Errorf("PollCM(%q) = %+v, %q, %v", tt.text, p, missing, ok)
+			t.Errorf("PollCM(%q) = %+v, %q, %v; want %q, %v, or the missing key %q", tt.text, p, missing, ok, tt.host, tt.port, tt.missing)
 		}
 	}
 }
@@ -169,7 +169,7 @@ func TestSDRMatchesItsOrderOnly(t *testing.T) {
 	const eight = "localhost=10.0.0.1 localport=5433 localheartbeatport=5437 localservice=5436 remotehost=10.0.0.2 remoteport=5433 remoteheartbeatport=5437 remoteservice=5436"
 	m, ok := replconn.MatchSDR(eight + " iscascade=true")
 	if !ok || m.Local != (replconn.SDREndpoint{"10.0.0.1", "5433", "5437", "5436"}) || m.Remote.Host != "10.0.0.2" || m.Rest != " iscascade=true" {
-		t.Errorf("got %+v, %v", m, ok)
+		t.Errorf("got %+v, %v; want the local endpoint, the remote host and the rest of the text", m, ok)
 	}
 	for name, text := range map[string]string{
 		"two blanks":      strings.Replace(eight, " ", "  ", 1),

@@ -199,7 +199,7 @@ func TestUndoLeavesNothing(t *testing.T) {
 		}
 		for path := range w.files {
 			if !strings.HasSuffix(path, "/") && !strings.Contains(path, ".files/") && !strings.HasSuffix(path, "/stable") {
-				t.Errorf("%s: left: %s", name, path)
+				t.Errorf("%s: left: %s; want no temporary file", name, path)
 			}
 		}
 		if err := r.Run(t.Context()); err != nil {
@@ -279,7 +279,7 @@ func TestRunsOnDisk(t *testing.T) {
 				in.Sites[0].Nodes[j] = n
 			}
 			if found := respool.Lint(in).Findings; len(found) > 0 {
-				t.Errorf("found\n%s", lines(found))
+				t.Errorf("found\n%s\nwant none", lines(found))
 			}
 		})
 	}

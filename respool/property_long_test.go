@@ -50,7 +50,7 @@ func TestGeneratedPairsHaveNoFinding(t *testing.T) {
 			err = p.Check()
 		}
 		if errors.Is(err, respool.ErrInvalid) != !rel.Can(release.CrossClusterStorage) || err != nil && !errors.Is(err, respool.ErrInvalid) {
-			t.Errorf("seed %d, %s: %v", seed, rel, err)
+			t.Errorf("seed %d, %s: %v; want ErrInvalid exactly for a release without cross-cluster storage", seed, rel, err)
 		}
 		made[rel.String()+" "+string(d.Mode)]++
 	}

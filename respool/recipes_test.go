@@ -168,7 +168,7 @@ func TestRecipeWithoutInit(t *testing.T) {
 		}
 	}
 	if text := lines(respool.Lint(out).Findings); strings.Contains(text, "is not set") {
-		t.Errorf("left: %s", text)
+		t.Errorf("left: %s; want no parameter that is not set", text)
 	}
 }
 

@@ -61,7 +61,7 @@ func TestPlansOfAllReleases(t *testing.T) {
 		}
 	}
 	if refused["one"] != "" || refused["nodes"] != " 3.1.1" || refused["pair"] != " 3.1.1 5.0.0 6.0.2" {
-		t.Errorf("refused: %q", refused)
+		t.Errorf("refused: %q; want refusals only by the releases that lack each feature", refused)
 	}
 }
 

@@ -47,7 +47,7 @@ func TestFingerprintsMatchTheRelease(t *testing.T) {
 	}
 	for name, p := range all {
 		if got := p.Fingerprint(); got != want[name] {
-			t.Errorf("%s: got %q", name, got)
+			t.Errorf("%s: got %q; want the fingerprint of the released plan", name, got)
 		}
 	}
 }

@@ -70,7 +70,7 @@ func TestLagIsMeasuredAndRaisesAnAlarm(t *testing.T) {
 		n.unseen = true
 		time.Sleep(10 * time.Second)
 		if st = m.Look(t.Context()); !st.RPO.Least || st.RPO.Bytes != 200 || st.RPO.Time != 12*time.Second {
-			t.Errorf("unseen: %+v", st)
+			t.Errorf("unseen: %+v; want an RPO of at least 200 bytes and 12s", st)
 		}
 		if got := st.RPO.String(); got != "at least 200 B, 12s" {
 			t.Errorf("RPO = %q, want \"at least 200 B, 12s\"", got)

@@ -210,7 +210,7 @@ func TestASiteIsLostInATask(t *testing.T) {
 		north.lost = true
 		err := j.runner(t, &process{world: w}).Run(t.Context())
 		if err != nil && !errors.Is(err, sdr.ErrUnseen) {
-			t.Errorf("at %d: %v", at, err)
+			t.Errorf("at %d: %v; want nil or ErrUnseen", at, err)
 		}
 		if w.clusters["south"].open && north.open {
 			t.Fatalf("at %d: two databases: %s", at, w)
@@ -265,10 +265,10 @@ func TestOneTaskAtATime(t *testing.T) {
 	}
 	rest, err := sdr.Unfinished(t.Context(), s, n)
 	if err != nil || rest == nil || !strings.HasPrefix(rest.Plan.Name, "switchover from north") {
-		t.Fatalf("unfinished: %+v, %v", rest, err)
+		t.Fatalf("unfinished: %+v, %v; want the switchover from north", rest, err)
 	}
 	if st := sdr.Query(t.Context(), n, s); st.Task == nil || st.Task.Of != len(rest.Plan.Steps) || st.Task.Done == 0 {
-		t.Errorf("status: %+v", st.Task)
+		t.Errorf("status: %+v; want a task in progress, with all steps of the plan", st.Task)
 	}
 	if err := rest.Runner().Run(t.Context()); err != nil || w.now() != j.end {
 		t.Errorf("went on: %v\n%s", err, w.now())
@@ -292,7 +292,7 @@ func TestDeclinedRiskChangesNothing(t *testing.T) {
 			t.Errorf("%s: Run after a declined risk = %v, want ErrRefused and no change; the sites are\n%s", j.name, err, w.now())
 		}
 		if asks := j.name != "switchover" && j.name != "stop"; asked != asks {
-			t.Errorf("%s: asked: %v", j.name, asked)
+			t.Errorf("%s: asked: %v; want %t", j.name, asked, asks)
 		}
 	}
 }

@@ -48,7 +48,7 @@ func TestFlagsOverrideEnvironmentAndMemberFile(t *testing.T) {
 			got := ""
 			if err := cmd.Execute(); err != nil {
 				if got = err.Error(); codeOf(err) != exitUsage {
-					t.Errorf("code %d", codeOf(err))
+					t.Errorf("code %d; want the exit code for wrong usage", codeOf(err))
 				}
 			} else {
 				got = strings.Join(p.etcd.Endpoints, ",") + " " + p.etcd.Prefix + " " + p.options.cluster

@@ -241,7 +241,7 @@ func TestOutputMatchesGoldenFiles(t *testing.T) {
 			testkit.Golden(t, *update, filepath.Join("testdata", name+".txt"), got)
 			for line := range strings.Lines(got) {
 				if n := len([]rune(strings.TrimSuffix(line, "\n"))); n > test.width {
-					t.Errorf("%d characters: %s", n, line)
+					t.Errorf("%d characters: %s; want at most %d", n, line, test.width)
 				}
 			}
 		})

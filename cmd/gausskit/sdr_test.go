@@ -108,7 +108,7 @@ func TestSDRCommandsRunTheLifecycleOfAPair(t *testing.T) {
 	l := newSites(t)
 	a := l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
 	if !strings.Contains(a.out, "A failover would lose: ") || a.code != exitDone {
-		t.Errorf("query: %v", a)
+		t.Errorf("query: %v; want success, and what a failover would lose", a)
 	}
 	a = l.sdr("", "-t query"+toSouth)
 	if got, err := gssdr.ParseAnswer(a.out); err != nil || got.Status != gssdr.StatusArchive || !strings.HasPrefix(a.out, strings.Repeat("-", 80)+"\nStreaming disaster recovery query ") {
@@ -125,7 +125,7 @@ func TestSDRCommandsRunTheLifecycleOfAPair(t *testing.T) {
 
 	a = l.sdr("", "token")
 	if token, err := sdr.ParseToken(a.out); err != nil || token.Name() != "north" || !token.State.Writable || token.By != "anna" {
-		t.Errorf("token: %v, %v", err, a)
+		t.Errorf("token: %v, %v; want a token of the writable site north, by anna", err, a)
 	}
 
 	before := l.sdr("", "query"+toSouth).out
@@ -139,11 +139,11 @@ func TestSDRCommandsRunTheLifecycleOfAPair(t *testing.T) {
 		t.Errorf("something was begun:\n%s", after)
 	}
 	if a := l.sdr("yes\n", "-t switchover -m disaster_standby"+toSouth); a.code != exitDone || !strings.HasSuffix(a.out, "Successfully do streaming disaster recovery switchover.\n") {
-		t.Fatalf("switchover: %v", a)
+		t.Fatalf("switchover: %v; want success, and the closing line of gs_sdr", a)
 	}
 	l.until("'hadr_cluster_stat': 'recovery', ", "query"+toSouth)
 	if a := l.sdr("", "switchover -m primary --yes"+toSouth); a.code != exitDone {
-		t.Fatalf("back: %v", a)
+		t.Fatalf("back: %v; want success", a)
 	}
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
 	if a := l.sdr("", "switchover -m primary --yes"+toSouth); a.code != exitDone || !strings.Contains(a.out, "Nothing was done") || strings.Contains(a.out, "Successfully") {
@@ -151,11 +151,11 @@ func TestSDRCommandsRunTheLifecycleOfAPair(t *testing.T) {
 	}
 
 	if a := l.sdr("yes\n", "stop"+toSouth); a.code != exitDone {
-		t.Fatalf("stop: %v", a)
+		t.Fatalf("stop: %v; want success", a)
 	}
 	l.until("'hadr_cluster_stat': 'normal', ", "query"+toSouth)
 	if a := l.sdr("yes\nyes\n", "start -m primary"+toSouth); a.code != exitDone || !strings.Contains(a.errOut, "All data of south will be replaced with a copy of north") {
-		t.Fatalf("start: %v", a)
+		t.Fatalf("start: %v; want success, and a warning that the data of south is replaced", a)
 	}
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
 }
@@ -178,7 +178,7 @@ func TestSDRWithoutTheOtherSite(t *testing.T) {
 		_ = n.Close(ended)
 	}
 	if a := l.sdr("y\n", "failover --lost"); a.code != exitDone {
-		t.Fatalf("failover: %v", a)
+		t.Fatalf("failover: %v; want success", a)
 	}
 }
 
@@ -192,7 +192,7 @@ func TestSDRWithAnUnreachableStore(t *testing.T) {
 		t.Errorf("query without the other store: %v", a)
 	}
 	if a := l.sdr("", "switchover -m disaster_standby --yes"+toSouth); a.code != exitRefused || !strings.Contains(a.errOut, "the site is unreachable") {
-		t.Errorf("switchover: %v", a)
+		t.Errorf("switchover: %v; want a refusal because the site is unreachable", a)
 	}
 	for _, task := range []string{"start -m primary -n", "switchover -m disaster_standby -n", "stop -n", "start -m primary --yes", "stop --yes"} {
 		for _, partner := range []string{toSouth, " --partner soutth"} {
@@ -213,7 +213,7 @@ func TestSDRWithAnUnreachableStore(t *testing.T) {
 	}
 	l.env["GAUSSKIT_ETCD"], l.env["GAUSSKIT_CLUSTER"] = southStore, "south"
 	if a := l.sdr("", "failover --yes --partner north --partner-etcd "+northStore); a.code != exitRefused || !strings.Contains(a.errOut, "if the site is lost, request a failover without it") {
-		t.Errorf("failover: %v", a)
+		t.Errorf("failover: %v; want a refusal that advises a failover without the lost site", a)
 	}
 }
 

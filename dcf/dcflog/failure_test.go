@@ -248,7 +248,7 @@ func TestWriteFailsWithFrozenFollowers(t *testing.T) {
 			texts[string(e.Data)]++
 		}
 		if texts["before"] != 1 || texts["in between"] > 1 || o.Kind == "not leader" && texts["in between"] > 0 {
-			t.Errorf("node %d: %v", p.id, texts)
+			t.Errorf("node %d: %v; want the earlier entry once, and the one in between at most once", p.id, texts)
 		}
 	}
 }

@@ -177,7 +177,7 @@ func testReports(t *testing.T, members []*member) {
 		if len(all.Streams) != 1 || all.LocalNodeID != m.ID() || info.LocalNodeID != m.ID() || len(info.Nodes) != 3 || len(info.Extra) > 0 ||
 			info.Leader == nil || info.Leader.ID != members[0].ID() || info.ElectionTimeout != calm() || !info.InMajority ||
 			info.Role != role || info.Term != term || (role == dcf.RoleLeader) != (i == 0) || info.Last < info.Commit || info.First != 1 {
-			t.Errorf("node %d: %v, %v %d", m.ID(), info, role, term)
+			t.Errorf("node %d: %v, %v %d; want role %v in term %d, and a log that begins at 1", m.ID(), info, role, term, role, term)
 		}
 		if ok, err := m.log().Connected(members[(i+1)%3].ID()); err != nil || !ok {
 			t.Errorf("node %d: no connection: %v", m.ID(), err)

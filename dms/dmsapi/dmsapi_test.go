@@ -59,10 +59,10 @@ func small() dmsapi.Sizing {
 func TestVersion(t *testing.T) {
 	lib := library(t)
 	if lib.Version() <= 0 || !strings.HasPrefix(lib.Build(), "libdms.so ") || strings.HasSuffix(lib.Build(), "\n") {
-		t.Errorf("version %d, %q", lib.Version(), lib.Build())
+		t.Errorf("version %d, %q; want a positive version, and one line that names libdms.so", lib.Version(), lib.Build())
 	}
 	if !strings.HasSuffix(lib.Path(), ".so") {
-		t.Errorf("path %q", lib.Path())
+		t.Errorf("path %q; want a shared library", lib.Path())
 	}
 }
 

@@ -146,7 +146,7 @@ func TestReadWriteSeek(t *testing.T) {
 		}
 		check(t, f.Allocate(ctx, 0, 20<<20))
 		if n := must[int64](t)(f.Allocated(ctx)); n < 20<<20 {
-			t.Errorf("allocated %d", n)
+			t.Errorf("allocated %d; want at least 20 MiB", n)
 		}
 		if n := must[int64](t)(f.AllocationUnit(ctx)); n < 1<<20 || n&(n-1) != 0 {
 			t.Errorf("allocation unit %d", n)
@@ -273,7 +273,7 @@ func TestRenameCopyRemove(t *testing.T) {
 			names = append(names, e.Name())
 		}
 		if strings.Join(names, " ") != "c" {
-			t.Errorf("left: %v", names)
+			t.Errorf("left: %v; want only c", names)
 		}
 	})
 }
@@ -306,7 +306,7 @@ func TestInstanceStatusAndSettings(t *testing.T) {
 			t.Errorf("CallStats = %v, %v; want 11 events with DSS Pwrite second, or ErrUnsupported", stats, err)
 		}
 		if !strings.HasPrefix(c.Library(), "5 (libdss.so") {
-			t.Errorf("library %q", c.Library())
+			t.Errorf("library %q; want version 5 of libdss.so", c.Library())
 		}
 	})
 }

@@ -221,7 +221,7 @@ func TestCallsRespectDeadlines(t *testing.T) {
 	begin := time.Now()
 	err := c.Mkdir(ctx, "+data/x") // fails after Timeout
 	if !errors.Is(err, os.ErrDeadlineExceeded) || !errors.Is(err, dss.ErrUncertain) || errors.Is(err, dss.ErrConnectionLost) {
-		t.Errorf("after %v: %v", time.Since(begin), err)
+		t.Errorf("after %v: %v; want an uncertain timeout, but no lost connection", time.Since(begin), err)
 	}
 	canceled, cancel := context.WithCancel(ctx)
 	cancel()
@@ -240,7 +240,7 @@ func TestCallsRespectDeadlines(t *testing.T) {
 		return err == nil // the delayed request completed and its thread is free again
 	})
 	if d := time.Since(begin); d > 30*time.Second {
-		t.Errorf("took %v", d)
+		t.Errorf("took %v; want at most 30s", d)
 	}
 }
 

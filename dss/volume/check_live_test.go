@@ -39,7 +39,7 @@ func TestCheckOfALiveVolume(t *testing.T) {
 		})
 		found, done := check(t, g)
 		if damaged && (done.Faults != 1 || !strings.Contains(found[0].String(), "free: is 5, want")) || !damaged && len(found) > 0 {
-			t.Errorf("damaged %v: %v, %+v", damaged, found, done)
+			t.Errorf("damaged %v: %v, %+v; want one fault about the free count if damaged, and otherwise none", damaged, found, done)
 		}
 	}
 }

@@ -59,7 +59,7 @@ func TestCopyOut(t *testing.T) {
 		to := filepath.Join(t.TempDir(), "copy")
 		files, err := g.FS().CopyOut(t.Context(), test.name, to)
 		if got := copied(t, to); got != test.want || files != test.files || err != nil {
-			t.Errorf("%s: %d files, %q, %v", test.name, files, got, err)
+			t.Errorf("%s: %d files, %q, %v; want %d files, %q", test.name, files, got, err, test.files, test.want)
 		}
 		info, err := os.Stat(to)
 		node, nerr := g.FS().Stat(test.name)
@@ -88,7 +88,7 @@ func TestCopyOutOfADamagedVolume(t *testing.T) {
 	to := filepath.Join(t.TempDir(), "copy")
 	files, err := img.open(t).FS().CopyOut(t.Context(), ".", to)
 	if got := copied(t, to); got != "a=A c=C" || files != 2 || !blames(err, vol, off, "file table block", "checksum") {
-		t.Errorf("%d files, %q, %v", files, got, err)
+		t.Errorf("%d files, %q, %v; want a and c, and a checksum error of the file table block", files, got, err)
 	}
 }
 
@@ -101,7 +101,7 @@ func TestCopyOutTerminates(t *testing.T) {
 	dir := t.TempDir()
 	files, err := g.FS().CopyOut(ctx, "a", filepath.Join(dir, "copy"))
 	if files != 0 || !errors.Is(err, why) {
-		t.Errorf("%d files, %v", files, err)
+		t.Errorf("%d files, %v; want no files, and the error %v", files, err, why)
 	}
 	if err := g.FS().CopyFile(ctx, "a", &bytes.Buffer{}); !errors.Is(err, why) {
 		t.Error(err)

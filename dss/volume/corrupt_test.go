@@ -73,7 +73,7 @@ func TestEveryFlippedStructureIsFound(t *testing.T) {
 				g, err := Open(img.sources()...)
 				if s.name == "volume header" && !s.backup {
 					if !blames(err, s.vol, s.off, s.name, "checksum") {
-						t.Errorf("open: %v", err)
+						t.Errorf("open: %v; want a checksum error of the damaged block", err)
 					}
 					return
 				}
@@ -108,11 +108,11 @@ func TestBackupIsUsed(t *testing.T) {
 	}
 	g := img.open(t)
 	if got := g.Findings(); len(got) != len(copies) {
-		t.Fatalf("findings %v", got)
+		t.Fatalf("findings %v; want %d", got, len(copies))
 	}
 	for i, f := range g.Findings() {
 		if !f.Backup || f.Severity != Warning || !blames(f.Err, 0, copies[i].off, copies[i].name, "checksum") {
-			t.Errorf("finding %v", f)
+			t.Errorf("finding %v; want a warning about the checksum of a backup copy", f)
 		}
 		if want := "; the backup copy is used"; !strings.HasSuffix(f.String(), want) {
 			t.Errorf("%q does not end in %q", f, want)

@@ -107,7 +107,7 @@ func exercise(t *testing.T, sources []Source) {
 				t.Fatal("WalkDir reads without end")
 			}
 			if !fs.ValidPath(path) {
-				t.Fatalf("path %q", path)
+				t.Fatalf("path %q; want a valid path", path)
 			}
 			if d != nil && !d.IsDir() {
 				touch(fsys, path)

@@ -140,7 +140,7 @@ func TestDirectFile(t *testing.T) {
 			p := make([]byte, n)
 			got, err := s.Reader.ReadAt(p, int64(off))
 			if got != min(n, len(want)-off) || !bytes.Equal(p[:got], want[off:off+got]) || got < n && !errors.Is(err, io.EOF) || got == n && err != nil {
-				t.Errorf("%d at %d: %d, %v", n, off, got, err)
+				t.Errorf("%d at %d: %d, %v; want the bytes of the file, and io.EOF only at its end", n, off, got, err)
 			}
 		}
 	}
@@ -167,7 +167,7 @@ func TestConcurrentReads(t *testing.T) {
 			p := make([]byte, 10_000)
 			for off := 1000 * i; off+len(p) < len(want); off += 100_003 {
 				if _, err := f.(io.ReaderAt).ReadAt(p, int64(off)); err != nil || !bytes.Equal(p, want[off:off+len(p)]) {
-					t.Errorf("at %d: %v", off, err)
+					t.Errorf("at %d: %v; want the bytes of the file, and io.EOF only at its end", off, err)
 				}
 			}
 			if _, err := fsys.Stat("base/1/2/3/deep"); err != nil {

@@ -142,7 +142,7 @@ func compare(t *testing.T, fsys *FS, want *model) {
 		return nil
 	})
 	if err != nil || seen != len(want.dirs)+len(want.files)+len(want.links) {
-		t.Errorf("walked %d: %v", seen, err)
+		t.Errorf("walked %d: %v; want each directory, file and link once", seen, err)
 	}
 }
 

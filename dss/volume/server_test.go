@@ -66,7 +66,7 @@ func TestCoreControlOfAServer(t *testing.T) {
 	}
 	if c.auSize != 8<<20 || c.count != 1 || c.recycle != MakeID(0, 9, 0, 0) || c.aus != 38 || c.firstUnit() != 1 ||
 		c.space != (freeList{474, MakeID(0, 10, 473, 0), MakeID(0, 10, 0, 0)}) || c.attrs[0] != (attr{0, 4 << 30, 47 << 23, 4<<30 - 47<<23}) {
-		t.Errorf("parsed %+v", c)
+		t.Errorf("parsed %+v; want the values of the recorded block", c)
 	}
 }
 

@@ -239,7 +239,7 @@ func TestFileAfterClose(t *testing.T) {
 	}{{5, io.SeekStart, 5}, {-2, io.SeekCurrent, 3}, {-4, io.SeekEnd, 22}, {9, io.SeekEnd, 35}, {-99, io.SeekCurrent, -1}, {1<<63 - 1, io.SeekCurrent, -1}, {0, 7, -1}} {
 		pos, err := seeker.Seek(test.off, test.whence)
 		if (err != nil) != (test.want < 0) || err == nil && pos != test.want {
-			t.Errorf("Seek(%d, %d) = %d, %v", test.off, test.whence, pos, err)
+			t.Errorf("Seek(%d, %d) = %d, %v; want %d, or an error if that is negative", test.off, test.whence, pos, err, test.want)
 		}
 	}
 	if n, err := f.Read(make([]byte, 1)); n != 0 || err != io.EOF {
@@ -342,7 +342,7 @@ func TestOpenNode(t *testing.T) {
 		got = append(got, fmt.Sprintf("%s %s %v", n.Type, n.Name, n.Deleted()))
 		if n.Name != "one" {
 			if _, err := g.OpenNode(n); (err == nil) != (n.Type == RegularFile) {
-				t.Errorf("OpenNode(%s): %v", n.Name, err)
+				t.Errorf("OpenNode(%s): %v; want success only for a regular file", n.Name, err)
 			}
 			continue
 		}

@@ -161,7 +161,7 @@ func TestCopyOutOfAVolumeGroup(t *testing.T) {
 	})
 	want := "base/1/1247: a table\nbase/1/1249: \ncurrent: write-ahead log\ngone: -> nothing\npg_xlog/000000010000000000000001: write-ahead log\npostgresql.conf: port = 5432"
 	if strings.Join(got, "\n") != want || err != nil {
-		t.Errorf("copied %q, %v", got, err)
+		t.Errorf("copied %q, %v; want %q", got, err, want)
 	}
 	if info, err := os.Stat(filepath.Join(to, "postgresql.conf")); err != nil || info.ModTime().Year() != 2026 {
 		t.Errorf("time of the copy: %v", err)

@@ -67,7 +67,7 @@ func TestMeasure(t *testing.T) {
 			taken = 0
 		}
 		if c.N != 1 || len(c.Gaps) != 1 || c.Median != c.Gaps[0] || c.Median < 0.05 || c.Taken != taken || c.Lost != 0 || c.Two != 0 {
-			t.Errorf("result %+v", c)
+			t.Errorf("result %+v; want one round with one gap, no lost row and no second writer", c)
 		}
 	}
 }
@@ -77,11 +77,11 @@ func TestMeasureOpenGauss(t *testing.T) {
 	needProcesses(t)
 	r := runJSON(t, "-engine=opengauss", "-n=1", "-ttl=2s", "-hold=1s", "-modes=quorum", "-faults=kill-node,switchover")
 	if len(r.Results) != 2 || r.Engine != "opengauss" || r.Home != os.Getenv("GAUSSHOME") {
-		t.Fatalf("report %+v", r)
+		t.Fatalf("report %+v; want two results of openGauss in GAUSSHOME", r)
 	}
 	for _, c := range r.Results {
 		if c.N != 1 || c.Taken != 1 || c.Lost != 0 || c.Two != 0 {
-			t.Errorf("result %+v", c)
+			t.Errorf("result %+v; want one failover, no lost row and no second writer", c)
 		}
 	}
 }
@@ -117,6 +117,6 @@ func TestPatroni(t *testing.T) {
 	needPostgres(t)
 	r := runJSON(t, "-n=1", "-hold=1s", "-modes=patroni-fast", "-faults=kill-server,switchover")
 	if len(r.Results) != 2 || r.Results[0].Median < 0.05 || r.Results[1].Taken != 1 {
-		t.Errorf("results %+v", r.Results)
+		t.Errorf("results %+v; want two, each with a failover", r.Results)
 	}
 }

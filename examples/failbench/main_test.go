@@ -51,7 +51,7 @@ func TestMissingPatroniIsSkipped(t *testing.T) {
 	t.Setenv("PATH", path)
 	r := runJSON(t, "-n=1", "-modes=patroni")
 	if len(r.Results) != 0 || len(r.LeftOut) != 1 || r.LeftOut[0] != "patroni: patroni is not installed" {
-		t.Errorf("report %+v", r)
+		t.Errorf("report %+v; want no result, and Patroni left out as not installed", r)
 	}
 }
 

@@ -65,7 +65,7 @@ func TestTableAndJSON(t *testing.T) {
 	r := filled()
 	r.judge(nil)
 	if !r.Good {
-		t.Errorf("problems %v", r.Problems)
+		t.Errorf("problems %v; want none", r.Problems)
 	}
 	var table, text bytes.Buffer
 	if err := errors.Join(r.print(&table), r.writeJSON(&text)); err != nil {

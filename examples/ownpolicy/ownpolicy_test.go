@@ -64,7 +64,7 @@ func TestHookVetoesOnlyTheReportsMember(t *testing.T) {
 		{ha.HookPromote, "m3", false},
 	} {
 		if err := spareReports(t.Context(), ha.HookInfo{Member: "m1", Phase: c.phase, To: c.to}); (err != nil) != c.veto {
-			t.Errorf("%v to %s: %v", c.phase, c.to, err)
+			t.Errorf("%v to %s: %v; want a veto: %t", c.phase, c.to, err, c.veto)
 		}
 	}
 }

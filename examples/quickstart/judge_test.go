@@ -85,7 +85,7 @@ func TestPanicInTheBackgroundEndsTheWalk(t *testing.T) {
 	s.spawn(&group, "probe", func() { _ = memberNames()[len(memberNames())] })
 	group.Wait()
 	if err := context.Cause(s.ctx); err == nil || !strings.HasPrefix(err.Error(), "probe: panic: ") {
-		t.Errorf("cause %v", err)
+		t.Errorf("cause %v; want the probe's panic", err)
 	}
 	if err := s.close(); err != nil {
 		t.Error(err)

@@ -44,7 +44,7 @@ func TestWalkthroughOnPostgreSQL(t *testing.T) {
 			events, r := walkProcess(t, "-engine=postgres", "-ttl=2s", "-mode="+mode)
 			checkWalk(t, events, r)
 			if r.Engine != enginePostgres || r.Mode != mode || r.Lost != 0 {
-				t.Errorf("result: %+v", r)
+				t.Errorf("result: %+v; want PostgreSQL in the requested mode, and no lost row", r)
 			}
 			logSteps(t, r)
 		})
@@ -64,7 +64,7 @@ func TestWalkOpenGauss(t *testing.T) {
 	events, r := walkProcess(t, "-engine=opengauss", "-ttl=2s")
 	checkWalk(t, events, r)
 	if r.Engine != engineOpenGauss || r.Mode != modeQuorum || r.Lost != 0 {
-		t.Errorf("result: %+v", r)
+		t.Errorf("result: %+v; want openGauss in quorum mode, and no lost row", r)
 	}
 	says := slices.ContainsFunc(events, func(e event) bool { return e.What == kindNote && strings.Contains(e.Text, "GAUSSHOME") })
 	if !says {

@@ -113,7 +113,7 @@ func parseLines(t *testing.T, text string) (events []event, results []result) {
 func checkWalk(t *testing.T, events []event, r result) {
 	t.Helper()
 	if !r.Good || r.Problem != "" || r.Acking != 0 || r.Mode == modeLease && r.Writable != 0 || r.Asked < 100 || r.Dir != "" {
-		t.Errorf("result: %+v", r)
+		t.Errorf("result: %+v; want a good run of at least 100 checks, without a second writer", r)
 	}
 	steps, terms := 8, "first primary, switchover, failover"
 	if r.Mode == modeQuorum {
@@ -191,7 +191,7 @@ func TestWalkthroughOnSimulatedServers(t *testing.T) {
 			events, r := walkJSON(t, append([]string{"-engine=sim", "-ttl=1s"}, strings.Fields(c.args)...)...)
 			checkWalk(t, events, r)
 			if r.Engine != engineSim || r.Mode != c.mode || r.Durability != c.durability || r.TTL != "1s" {
-				t.Errorf("result: %+v", r)
+				t.Errorf("result: %+v; want the simulator with the requested mode and durability, and a TTL of 1s", r)
 			}
 			if c.durability == "sync" && r.Lost != 0 {
 				t.Errorf("%d acknowledged writes are lost", r.Lost)

@@ -285,7 +285,7 @@ func TestExpelFencesBeforeRemoval(t *testing.T) {
 	broken := errors.New("no answer from the storage")
 	err := one.group.Expel(t.Context(), 6002, func(context.Context) error { return broken })
 	if !errors.Is(err, broken) {
-		t.Fatalf("Expel: %v", err)
+		t.Fatalf("Expel: %v; want %v", err, broken)
 	}
 	expect(t, a, owner, 0, cmagent.CodeTimeout, 0) // the holder may still be active, so no other member may take over
 	expect(t, b, owner, 0, cmagent.CodeTimeout, 0)
@@ -332,7 +332,7 @@ func TestSilentClientsAreDropped(t *testing.T) {
 	}
 	loud := h.dial(6001)
 	if got := h.agent.Clients(); len(got) != 1 || got[0] != (cmagent.Client{Resource: cmagent.ResourceDMS, ID: 6001}) {
-		t.Errorf("Clients: %v", got)
+		t.Errorf("Clients: %v; want only DMS instance 6001", got)
 	}
 	expect(t, loud, owner, 0, cmagent.CodeNoOwner, 0)
 }
@@ -486,7 +486,7 @@ func TestExpiredRequestsAreIgnored(t *testing.T) {
 	select {
 	case <-late:
 	case a := <-c.answers:
-		t.Errorf("answered: %+v", a)
+		t.Errorf("answered: %+v; want no answer yet", a)
 	case <-soon(t).Done():
 		t.Error("the question is lost")
 	}

@@ -298,7 +298,7 @@ func TestAgentsNeverShowTwoPrimaries(t *testing.T) {
 	volume.mu.Lock()
 	defer volume.mu.Unlock()
 	if volume.broken != "" || volume.rows == 0 {
-		t.Errorf("%d rows; %s", volume.rows, volume.broken)
+		t.Errorf("%d rows; %s; want some rows, and no violation", volume.rows, volume.broken)
 	}
 }
 

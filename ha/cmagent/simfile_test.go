@@ -101,7 +101,7 @@ func TestInvalidSimFiles(t *testing.T) {
 			t.Errorf("%q: %v, want %q and the file's name", text, err, want)
 		}
 		if got, _ := os.ReadFile(f.Path); string(got) != text {
-			t.Errorf("%q became %q", text, got)
+			t.Errorf("%q became %q; want the same text", text, got)
 		}
 	}
 	if err := simFile(t, "REFORMER_ID=0\nBITMAP_ONLINE=1\n").Join(64); err == nil {

@@ -36,10 +36,10 @@ func TestActivityIsKeptForLaterVisitors(t *testing.T) {
 		}
 		wasPrimary := slices.ContainsFunc(a.Samples, func(s httpapi.ActivitySample) bool { return s.Members[old].Condition == "primary" })
 		if now := a.Samples[len(a.Samples)-1].Members[old]; !wasPrimary || now.Condition != "standby" || now.Lag != 0 {
-			l.Errorf("samples: %+v", a.Samples)
+			l.Errorf("samples: %+v; want the old primary first as primary, and then as a standby without lag", a.Samples)
 		}
 		if !slices.ContainsFunc(a.Events, func(e httpapi.ActivityEvent) bool { return e.Text == string(next)+" has become primary" }) {
-			l.Errorf("events: %+v", a.Events)
+			l.Errorf("events: %+v; want the promotion among them", a.Events)
 		}
 		for _, window := range []string{"2h", "-10m", "soon"} {
 			if code := l.ask(old, "", http.MethodGet, path+window, "", nil); code != http.StatusBadRequest {
@@ -55,7 +55,7 @@ func TestPageInfo(t *testing.T) {
 			var info httpapi.PageInfo
 			l.ask("m1", token, http.MethodGet, "/api/v1/page", "", &info)
 			if info.ReadOnly != readOnly || info.Reasons[ha.ReasonDead.String()] != "its manager is not running, or cannot reach the store" {
-				l.Errorf("token %q: %+v", token, info)
+				l.Errorf("token %q: %+v; want read-only: %t, and the text of ReasonDead", token, info, readOnly)
 			}
 		}
 	})

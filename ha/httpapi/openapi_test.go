@@ -156,7 +156,7 @@ func TestResponsesMatchTheDescription(t *testing.T) {
 			}
 		}
 		if asked < 25 {
-			l.Errorf("%d requests", asked)
+			l.Errorf("%d requests; want at least 25", asked)
 		}
 	})
 }

@@ -52,7 +52,7 @@ func TestSwitchoverByHTTP(t *testing.T) {
 		}
 		var history []ha.TermEntry
 		if l.ask(to, readerToken, http.MethodGet, orders+"/history", "", &history); len(history) != 2 || history[1].Holder != to {
-			l.Errorf("history %+v", history)
+			l.Errorf("history %+v; want two terms, the second of %s", history, to)
 		}
 	})
 }

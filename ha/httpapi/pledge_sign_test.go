@@ -106,7 +106,7 @@ func TestPledgesAreSignedBothWays(t *testing.T) {
 	} {
 		w.locked(func() { w.change = change })
 		if a, err := ask(); err == nil || a.Pledged {
-			t.Errorf("%s counts: %+v, %v", name, a, err)
+			t.Errorf("%s counts: %+v, %v; want an error, and no pledge", name, a, err)
 		}
 	}
 }

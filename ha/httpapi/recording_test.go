@@ -30,7 +30,7 @@ func TestRecordingKeepsTheWorstValues(t *testing.T) {
 	for scale := range activityWindows {
 		got := r.read(now.Add(time.Minute), scale).Samples
 		if len(got) != 1 || got[0].Written != 2000 || got[0].Members["m2"] != (MemberSample{conditionBusy, 507, -1}) {
-			t.Errorf("window %v: %+v", activityWindows[scale], got)
+			t.Errorf("window %v: %+v; want one sample with 2000 bytes written, and m2 busy", activityWindows[scale], got)
 		}
 	}
 

@@ -20,7 +20,7 @@ func TestTargetTimesInCommonFormats(t *testing.T) {
 		for _, text := range []string{want.Format(time.RFC3339Nano), want.Format("2006-01-02 15:04:05.999999-07"),
 			want.Format("2006-01-02  15:04:05.000000 -0700"), want.UTC().Format("2006-01-02 15:04:05.000000 MST")} {
 			if got, err := restore.ParseTime(text); err != nil || !got.Equal(want) {
-				t.Fatalf("%q: got %v, %v", text, got, err)
+				t.Fatalf("%q: got %v, %v; want the time in the table", text, got, err)
 			}
 		}
 	}
@@ -32,7 +32,7 @@ func FuzzTargetTime(f *testing.F) {
 	f.Add("0001-01-01T00:00:00Z")
 	f.Fuzz(func(t *testing.T, text string) {
 		if got, err := restore.ParseTime(text); (err != nil) != got.IsZero() {
-			t.Errorf("%q: got %v, %v", text, got, err)
+			t.Errorf("%q: got %v, %v; want either a value or an error", text, got, err)
 		}
 	})
 }

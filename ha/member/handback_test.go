@@ -47,7 +47,7 @@ func TestHandBackOrder(t *testing.T) {
 			t.Errorf("%s: plan = %+v, want refusal %q and last %v", name, p, tt.refusal, tt.confirmed == "run")
 		}
 		if p.last && !slices.Equal(p.marker, []string{"db_2_x"}) {
-			t.Errorf("%s: slots %q", name, p.marker)
+			t.Errorf("%s: slots %q; want only db_2_x", name, p.marker)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func TestLoad(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c.Cluster != "orders" || c.Name != "m1" || len(c.Store.Endpoints) != 2 || c.Engine != member.PostgreSQL {
-		t.Errorf("read %+v", c)
+		t.Errorf("read %+v; want member m1 of orders, on PostgreSQL with two endpoints", c)
 	}
 	if is := c.Server.Parameters["log_connections"]; is != "on" {
 		t.Errorf("log_connections is %q, want on as in the file", is)
@@ -51,7 +51,7 @@ func TestLoad(t *testing.T) {
 		t.Errorf("the settings are %+v, want %+v", c.Settings, want)
 	}
 	if w := c.Warnings(); len(w) > 0 {
-		t.Errorf("warnings: %v", w)
+		t.Errorf("warnings: %v; want none", w)
 	}
 }
 
@@ -133,7 +133,7 @@ func TestConfigRoundTrip(t *testing.T) {
 		}
 		got, err := member.Parse("a", text)
 		if err != nil || shown(t, got) != shown(t, want) {
-			t.Errorf("%s: %v: written\n%s", file, err, text)
+			t.Errorf("%s: %v: written\n%s\nwant the same configuration when it is read again", file, err, text)
 		}
 	}
 }
@@ -311,7 +311,7 @@ func TestSecretsStayHidden(t *testing.T) {
 		t.Errorf("the password is %q, %v", got, err)
 	}
 	if w := c.Warnings(); len(w) != 1 || !strings.Contains(w[0].Error(), "m:12:3: replication.password: the file contains the secret") {
-		t.Errorf("warnings: %v", w)
+		t.Errorf("warnings: %v; want one about the secret at 12:3", w)
 	}
 	for _, shown := range []string{shown(t, c), fmt.Sprint(c), fmt.Sprintf("%+v %#v", c, c), fmt.Sprint(c.Warnings())} {
 		if strings.Contains(shown, secret) {
@@ -329,7 +329,7 @@ func TestWorldReadableSecrets(t *testing.T) {
 		}
 		c, err := member.Parse("m", []byte(text))
 		if w := c.Warnings(); err != nil || len(w) != warnings {
-			t.Errorf("mode %o: %v, %v", mode, w, err)
+			t.Errorf("mode %o: %v, %v; want %d warnings", mode, w, err, warnings)
 		}
 	}
 }

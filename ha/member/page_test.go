@@ -150,7 +150,7 @@ func TestExamplesOnPage(t *testing.T) {
 	}
 	examples := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(text), -1)
 	if len(examples) < 3 {
-		t.Errorf("%d examples", len(examples))
+		t.Errorf("%d examples; want at least 3", len(examples))
 	}
 	for _, example := range examples {
 		_, err := member.Parse("page", []byte(example[1]))

@@ -240,7 +240,7 @@ func TestLogger(t *testing.T) {
 	text, err := os.ReadFile(file)
 	testkit.Must(t, err)
 	if s := string(text); strings.Contains(s, "quiet") || !strings.Contains(s, `"msg":"loud","for":"1s"`) {
-		t.Errorf("logged %s", s)
+		t.Errorf("logged %s; want only the message loud, in JSON", s)
 	}
 	if _, err := member.NewLogger(member.Log{File: filepath.Join(t.TempDir(), "none", "log")}); err == nil {
 		t.Error("a folder that is not there: no error")

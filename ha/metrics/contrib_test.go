@@ -78,7 +78,7 @@ func expressions(t *testing.T) []string {
 	}
 	look(v)
 	if len(all) < 10 {
-		t.Fatalf("%d questions", len(all))
+		t.Fatalf("%d questions; want at least 10", len(all))
 	}
 	slices.Sort(all)
 	return all

@@ -158,7 +158,7 @@ func TestMetricsFollowConventions(t *testing.T) {
 			t.Errorf("metric %s violates a convention: %s", p.Metric, p.Text)
 		}
 		if len(all) < 25 {
-			t.Errorf("%d metrics", len(all))
+			t.Errorf("%d metrics; want at least 25", len(all))
 		}
 	})
 }

@@ -25,7 +25,7 @@ func siteValues(t *testing.T, latest func() (sdr.Status, bool)) map[string]float
 		t.Fatal(err)
 	}
 	if bad, err := promlint.NewWithMetricFamilies(all).Lint(); err != nil || len(bad) > 0 {
-		t.Errorf("promlint: %v, %v", bad, err)
+		t.Errorf("promlint: %v, %v; want no problems", bad, err)
 	}
 	out := map[string]float64{}
 	for _, f := range all {

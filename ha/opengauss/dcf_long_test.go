@@ -117,7 +117,7 @@ func TestDCFGroup(t *testing.T) {
 		t.Errorf("Group = %+v, %v; want leader %s and 3 nodes", g, err, c[first].cfg.Member)
 	}
 	if o, err := c[first].engine.Observe(ctx); err != nil || o.Role != ha.RolePrimary || !o.Writable || o.LSN == 0 {
-		t.Errorf("leader: %+v, %v", o, err)
+		t.Errorf("leader: %+v, %v; want a writable primary with a position", o, err)
 	}
 	next := (first + 1) % 3
 	awaitGroup(t, "a follower that streams", func() bool {
@@ -181,7 +181,7 @@ func TestDCFMinority(t *testing.T) {
 		return err == nil
 	})
 	if g, err := e.Group(ctx); err != nil || g.Elected() || g.Paxos.Info.RunMode != dcf.RunNormal {
-		t.Errorf("survivor: %+v, %v", g, err)
+		t.Errorf("survivor: %+v, %v; want no leader, in normal mode", g, err)
 	}
 	if err := e.SetRunMode(ctx, ha.RunMinority, 0); err == nil {
 		t.Error("SetRunMode accepts minority mode with 0 votes")

@@ -146,7 +146,7 @@ func TestDCFGroupManagedByNodes(t *testing.T) {
 
 	s, first := g.led("a leader")
 	if s.Group == nil || s.Group.Leader != s.Primary || !s.Group.Majority || s.Reign.Elected == 0 {
-		t.Errorf("%+v, reign %+v", s.Group, s.Reign)
+		t.Errorf("%+v, reign %+v; want the primary as the elected leader of a majority", s.Group, s.Reign)
 	}
 	awaitRows(t, w, "writes")
 
@@ -235,7 +235,7 @@ func (g *managed) loseMajority(w *rowtest.Group) {
 			return false
 		}
 		if plan.Target != survivor || plan.Risk == "" || plan.Loss.Kind != ha.LossUnknown {
-			t.Fatalf("plan: %+v", plan)
+			t.Fatalf("plan: %+v; want the survivor as the target, a risk and an unknown loss", plan)
 		}
 		if _, err = g.admin.Apply(ctx, plan); err != nil && !errors.Is(err, ha.ErrPlanStale) {
 			t.Fatal(err)
@@ -244,7 +244,7 @@ func (g *managed) loseMajority(w *rowtest.Group) {
 	})
 	awaitRows(t, w, "writes in minority mode")
 	if s, _ := g.led("the survivor"); s.Primary != survivor || s.Group.Mode != ha.RunMinority || s.Reign.Cause != "minority" {
-		t.Errorf("%s leads: %+v, %+v", s.Primary, s.Group, s.Reign)
+		t.Errorf("%s leads: %+v, %+v; want the survivor in minority mode", s.Primary, s.Group, s.Reign)
 	}
 
 	// Restart the survivor's node, and then bring back one of the other members.

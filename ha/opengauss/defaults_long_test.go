@@ -118,10 +118,10 @@ func TestFailedBuildSaysWhy(t *testing.T) {
 	c[1].engine = c[1].newEngine()
 	err := c[1].engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream()})
 	if err == nil || !strings.Contains(err.Error(), cause) || !strings.Contains(err.Error(), "last-build.log") {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v; want the cause %q and the name of last-build.log", err, cause)
 	}
 	if kept, err := os.ReadFile(filepath.Join(filepath.Dir(c[1].engine.LogFile()), "last-build.log")); err != nil || !strings.Contains(string(kept), cause) {
-		t.Errorf("kept %q: %v", kept, err)
+		t.Errorf("kept %q: %v; want the cause %q", kept, err, cause)
 	}
 }
 
@@ -137,7 +137,7 @@ func TestRejectedLoginAtTheSourceIsLogged(t *testing.T) {
 	e := c[1].newEngine()
 	for range 2 {
 		if peers, err := e.FindSource(t.Context(), []string{c[0].Upstream().Address}); err != nil || len(peers) > 0 {
-			t.Fatalf("found %v: %v", peers, err)
+			t.Fatalf("found %v: %v; want no source", peers, err)
 		}
 	}
 	if found := logs.FilterMessageSnippet("replication.otherCluster").FilterFieldKey("error"); found.Len() != 1 {

@@ -53,7 +53,7 @@ func TestForeignStandbyClusterIsRejected(t *testing.T) {
 			t.Fatal(err)
 		}
 		if s, _ := f.Get("cross_cluster_replconninfo1"); s.Value != channels[i] {
-			t.Errorf("%s: channel %q", m.cfg.Member, s.Value)
+			t.Errorf("%s: channel %q; want %q", m.cfg.Member, s.Value, channels[i])
 		}
 	}
 	edit(c[1], "stream_cluster_run_mode", "cluster_standby")

@@ -65,7 +65,7 @@ func TestRejoinPreservesForeignData(t *testing.T) {
 		t.Errorf("rejoin: %v; want ErrForeignData", err)
 	}
 	if o, err := c[1].engine.Observe(ctx); err != nil || o.SystemID != before.SystemID || o.Data != ha.DataPresent {
-		t.Errorf("afterwards: %+v, %v", o, err)
+		t.Errorf("afterwards: %+v, %v; want the same database as before", o, err)
 	}
 	if err := c[1].engine.Stop(ctx, ha.StopFast); err != nil {
 		t.Fatal(err)

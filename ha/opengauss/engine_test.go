@@ -38,7 +38,7 @@ func TestPromotionCarriesTheTimeline(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o, err := c[1].engine.Observe(ctx); err != nil || o.Timeline != 500 || !o.Clean {
-		t.Errorf("stopped: %+v, %v", o, err)
+		t.Errorf("stopped: %+v, %v; want a clean stop in term 500", o, err)
 	}
 }
 

@@ -125,19 +125,19 @@ func FuzzReadResult(f *testing.F) {
 	f.Fuzz(func(t *testing.T, command string, exit int, out string) {
 		r := opengauss.ReadResult(opengauss.Command(command), exit, out)
 		if exit != 0 && r.Outcome == opengauss.Done && exit > 0 || r.Outcome > opengauss.Failed {
-			t.Fatalf("exit %d: %+v", exit, r)
+			t.Fatalf("exit %d: %+v; want a known outcome, and no success with a failing exit code", exit, r)
 		}
 		if err := r.Err(); (err == nil) != (r.Outcome == opengauss.Done || r.Outcome == opengauss.Already || r.Outcome == opengauss.Requested) {
-			t.Fatalf("%s: error %v", r.Outcome, err)
+			t.Fatalf("%s: error %v; want nil exactly if the outcome is a success", r.Outcome, err)
 		}
 		for _, l := range r.Log {
 			if again := opengauss.ParseLog(l.String()); len(again) != 1 && l.Text != "" {
-				t.Fatalf("%q became %q", l, again)
+				t.Fatalf("%q became %q; want one entry", l, again)
 			}
 		}
 		g := opengauss.ReadGuc(exit, out)
 		if exit > 0 && g.Outcome == opengauss.Done {
-			t.Fatalf("exit %d: %+v", exit, g)
+			t.Fatalf("exit %d: %+v; want no success with a failing exit code", exit, g)
 		}
 	})
 }
@@ -150,7 +150,7 @@ func FuzzParseLSNQuery(f *testing.F) {
 			return
 		}
 		if back, err := opengauss.ParseLSNQuery(q.String()); err != nil || back != q {
-			t.Fatalf("%q became %+v, %v", q, back, err)
+			t.Fatalf("%q became %+v, %v; want the same value", q, back, err)
 		}
 	})
 }

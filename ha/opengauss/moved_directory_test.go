@@ -44,7 +44,7 @@ func stopsMovedServer(t *testing.T, blind bool) {
 	next := m.newEngine()
 	for _, e := range []ha.Engine{m.engine, next} {
 		if o, err := e.Observe(ctx); err != nil || !o.Running || o.Answers || o.Role != ha.RolePrimary || o.Problem == "" {
-			t.Errorf("moved: %+v, %v", o, err)
+			t.Errorf("moved: %+v, %v; want a running primary that does not respond, and a problem", o, err)
 		}
 	}
 	if err := next.Stop(ctx, ha.StopFast); err != nil {
@@ -54,7 +54,7 @@ func stopsMovedServer(t *testing.T, blind bool) {
 		t.Error("the server lives")
 	}
 	if o, err := m.engine.Observe(ctx); err != nil || o.Running {
-		t.Errorf("stopped: %+v, %v", o, err)
+		t.Errorf("stopped: %+v, %v; want no running server", o, err)
 	}
 	if blind {
 		if err := os.Remove(m.cfg.DataDir); err != nil {

@@ -122,7 +122,7 @@ func TestNativeSwitchoverNeedsAnUpstream(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := n.Switchover(ctx, 5, false); !errors.Is(err, opengauss.ErrRefused) || ha.Uncertain(err) {
-		t.Errorf("switchover: %v", err)
+		t.Errorf("switchover: %v; want a certain refusal", err)
 	}
 	if err := n.Failover(ctx, 0); err == nil {
 		t.Error("Failover accepts term 0")
@@ -130,7 +130,7 @@ func TestNativeSwitchoverNeedsAnUpstream(t *testing.T) {
 	ended, cancel := context.WithCancel(ctx)
 	cancel()
 	if err := n.Failover(ended, 5); !ha.Uncertain(err) {
-		t.Errorf("ended: %v", err)
+		t.Errorf("ended: %v; want an uncertain outcome", err)
 	}
 	// A frozen server does not read the request, so the request is withdrawn.
 	if err := c[0].Freeze(); err != nil {
@@ -180,13 +180,13 @@ func TestToolOnAServer(t *testing.T) {
 		t.Errorf("build over a primary: %v; want ErrWouldDestroy", err)
 	}
 	if r, err := tool.GucSet(ctx, true, opengauss.Guc{Name: "wal_keep_segments", Value: "32"}); err != nil || !r.HasChanged() {
-		t.Errorf("guc: %v, %v", r, err)
+		t.Errorf("guc: %v, %v; want a change", r, err)
 	}
 	if err := c[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
 	if r, err := tool.Failover(ctx, 9, limit); err != nil || r.Outcome != opengauss.Done {
-		t.Errorf("failover: %v, %v", r.Outcome, err)
+		t.Errorf("failover: %v, %v; want the outcome Done", r.Outcome, err)
 	}
 	if r, err := tool.Stop(ctx, ha.StopFast, limit); err != nil || r.Outcome != opengauss.Done {
 		t.Errorf("stop: %v, %v; want r.Outcome = Done and no error", r.Outcome, err)
@@ -260,7 +260,7 @@ func TestNotifyOfAPendingServer(t *testing.T) {
 	}
 	n, client := m.native()
 	if err := n.Failover(ctx, 5); !errors.Is(err, opengauss.ErrRefused) {
-		t.Errorf("failover: %v", err)
+		t.Errorf("failover: %v; want ErrRefused", err)
 	}
 	if err := n.Notify(ctx, ha.RoleStandby, 0); err != nil {
 		t.Fatal(err)

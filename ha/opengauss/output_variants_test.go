@@ -182,7 +182,7 @@ node             node_ip         instance        state
 2  b.db.example  10.0.0.2        6002 /srv/dn  S Standby Normal
 `)
 	if err != nil || len(s.Datanodes) != 2 || s.Datanodes[1].Node != "b.db.example" || s.Datanodes[1].Group != 0 {
-		t.Errorf("folded: %+v, %v", s, err)
+		t.Errorf("folded: %+v, %v; want two data nodes, the second on b.db.example without a group", s, err)
 	}
 	const first, second = "node node_ip instance state\n1 a 10.0.0.1 6001 /srv/dn P Primary Normal", "2 b 10.0.0.2 6002 /srv/dn S Standby Normal\n"
 	s, err = opengauss.ParseClusterStatus(clusterHead + first + "\n| " + second)

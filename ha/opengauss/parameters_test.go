@@ -74,7 +74,7 @@ func TestSetParameters(t *testing.T) {
 	}
 	waiting, err = m.engine.SetParameters(ctx, with(map[string]string{"max_replication_slots": "18"}))
 	if err != nil || waiting != nil {
-		t.Errorf("down: %q, %v", waiting, err)
+		t.Errorf("down: %q, %v; want no parameter that waits for a restart", waiting, err)
 	}
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)
@@ -103,12 +103,12 @@ func TestLocksOfAStandbyFollowThePrimary(t *testing.T) {
 		for i, m := range ms {
 			waiting, err := m.engine.SetParameters(ctx, map[string]string{"max_locks_per_transaction": c.locks})
 			if err != nil || !slices.Equal(waiting, []string{"max_locks_per_transaction"}) {
-				t.Errorf("%s: %q waits, %v", m.cfg.Member, waiting, err)
+				t.Errorf("%s: %q waits, %v; want only max_locks_per_transaction", m.cfg.Member, waiting, err)
 			}
 			o, err := m.engine.Observe(ctx)
 			kept := c.kept && i == 1
 			if err != nil || o.Capacity.Locks != 256 || strconv.Itoa(o.Configured.Locks) != c.locks || o.KeepsRoom != kept || o.PendingRestart == kept {
-				t.Errorf("%s with %s: %+v, %v", m.cfg.Member, c.locks, o, err)
+				t.Errorf("%s with %s: %+v, %v; want 256 locks in effect, %s configured, and KeepsRoom %t", m.cfg.Member, c.locks, o, err, c.locks, kept)
 			}
 		}
 	}

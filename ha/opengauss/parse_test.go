@@ -28,7 +28,7 @@ func query(t testing.TB, name string) opengauss.Query {
 func TestQueryOfAPrimary(t *testing.T) {
 	q := query(t, "cluster.gs_ctl-query-n1")
 	if q.HA.Role != ha.RolePrimary || q.HA.Channels != 3 || q.HA.State != opengauss.StateNormal || q.HA.Detail != opengauss.DetailNormal || !q.IsLive() {
-		t.Errorf("HA = %+v", q.HA)
+		t.Errorf("HA = %+v; want a live primary in a normal state with three channels", q.HA)
 	}
 	want := opengauss.Sender{
 		PID: 12996, LocalRole: ha.RolePrimary, PeerRole: "Standby", PeerState: opengauss.StateNormal, State: opengauss.SenderStreaming,
@@ -37,7 +37,7 @@ func TestQueryOfAPrimary(t *testing.T) {
 		Channel: opengauss.Channel{Local: opengauss.Endpoint{Host: "127.0.0.1", Port: 26001}, Remote: opengauss.Endpoint{Host: "127.0.0.1", Port: 48734}},
 	}
 	if len(q.Senders) != 2 || !reflect.DeepEqual(q.Senders[1], want) || q.Receiver != nil || q.DCF {
-		t.Errorf("senders = %+v", q.Senders)
+		t.Errorf("senders = %+v; want two senders, the second as recorded, and neither a receiver nor DCF", q.Senders)
 	}
 }
 
@@ -49,7 +49,7 @@ func TestQueryOfACascadeStandby(t *testing.T) {
 	r := q.Receiver
 	if r.PID != 13058 || r.LocalRole != ha.RoleCascade || r.PeerRole.Role() != ha.RoleStandby || r.State != opengauss.StateNormal ||
 		r.Channel.Remote.Address() != "127.0.0.1:26101" || r.Locations.ReceiverReplay != 0x7000000 {
-		t.Errorf("receiver = %+v", r)
+		t.Errorf("receiver = %+v; want the recorded receiver", r)
 	}
 }
 
@@ -301,7 +301,7 @@ func TestRoleTexts(t *testing.T) {
 	for r := ha.RoleUnknown; r <= ha.RoleNormal; r++ {
 		back, err := opengauss.ParseRole(opengauss.FormatRole(r))
 		if err != nil || back != r || opengauss.ModeOf(r).Role() != r {
-			t.Errorf("%v: %v, %v, mode %v", r, back, err, opengauss.ModeOf(r))
+			t.Errorf("%v: %v, %v, mode %v; want the same value", r, back, err, opengauss.ModeOf(r))
 		}
 	}
 	if opengauss.PeerSecondary.Role() != ha.RoleUnknown || opengauss.ServerMode(99).Role() != ha.RoleUnknown {

@@ -31,18 +31,18 @@ func TestAdoptsAServerWithAnotherSocket(t *testing.T) {
 	m.cfg.RunDir, m.cfg.Password = m.cfg.DataDir+".new", "Gauss_123"
 	e := m.newEngine()
 	if o, err := e.Observe(ctx); err != nil || !o.Writable || !e.IsUnmanaged() {
-		t.Fatalf("unmanaged: %v, %+v, %v", e.IsUnmanaged(), o, err)
+		t.Fatalf("unmanaged: %v, %+v, %v; want a writable, unmanaged server", e.IsUnmanaged(), o, err)
 	}
 	for _, s := range [][3]string{{"wal_level", "logical", "hot_standby"}, {"max_wal_senders", "20", "16"}, {"listen_addresses", "*", m.cfg.Host}} {
 		for i, value := range s[1:] {
 			err := conf.Edit(ctx, filepath.Join(m.cfg.DataDir, "postgresql.conf"), func(f *conf.File) error { return f.Set(s[0], value) })
 			if why := e.AdoptionConflict(); err != nil || (why != "") != (i == 0) {
-				t.Errorf("%s = %s: conflict %q, %v", s[0], value, why, err)
+				t.Errorf("%s = %s: conflict %q, %v; want a conflict: %t", s[0], value, why, err, i == 0)
 			}
 		}
 	}
 	if err := e.Promote(ctx, ha.PromoteSpec{Term: 1}); err != nil || e.IsUnmanaged() {
-		t.Fatalf("unmanaged: %v, %v", e.IsUnmanaged(), err)
+		t.Fatalf("unmanaged: %v, %v; want a managed server after the promotion", e.IsUnmanaged(), err)
 	}
 	await(t, "a login as the engines' user", func() bool {
 		found, err := e.FindSource(ctx, []string{m.Upstream().Address})

@@ -26,7 +26,7 @@ func TestMinimumTimeoutKeepsAnIdleStream(t *testing.T) {
 	for began := time.Now(); time.Since(began) < 4*time.Second; {
 		q, err := c[1].engine.Tool().Query(t.Context())
 		if err != nil || q.Receiver == nil {
-			t.Fatalf("after %v: %+v, %v", time.Since(began), q.Receiver, err)
+			t.Fatalf("after %v: %+v, %v; want a receiver", time.Since(began), q.Receiver, err)
 		}
 		if got := q.Receiver.Channel; first == (opengauss.Channel{}) {
 			first = got

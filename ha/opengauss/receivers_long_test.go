@@ -142,7 +142,7 @@ func TestFailedPromotionIsForgotten(t *testing.T) {
 	short, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	if err := c[1].engine.Promote(short, ha.PromoteSpec{Term: 2, Timeline: 9}); !ha.Uncertain(err) {
-		t.Fatalf("promotion: %v", err)
+		t.Fatalf("promotion: %v; want an uncertain outcome", err)
 	}
 	if err := c[1].engine.Follow(ctx, c[0].Upstream()); err != nil {
 		t.Fatal(err)

@@ -35,7 +35,7 @@ func TestRecoveryQueriesAndSlotRemoval(t *testing.T) {
 		return r.Applied >= at && r.Received >= r.Applied
 	})
 	if r, err := primary.Redo(ctx); err != nil || r.Written < at || r.Left() != 0 {
-		t.Errorf("primary: %+v, %v", r, err)
+		t.Errorf("primary: %+v, %v; want WAL up to %v, and nothing left to replay", r, err, at)
 	}
 	needs, err := primary.Recoveries(ctx)
 	if err != nil || len(needs) != 1 || needs[0].Needs > limit || needs[0].Channel.Remote.Port == 0 {

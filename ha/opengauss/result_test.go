@@ -146,7 +146,7 @@ func TestParseLogOfAMessageWithoutLineEnd(t *testing.T) {
 	log := opengauss.ParseLog(read(t, "result/modes.gs_ctl-notify-standby.out"))
 	want := []string{"gs_ctl notify ,datadir is /opt/omm/data/n3 ", "waiting for server to response... ", "done", "notify server completed, mode change to Standby"}
 	if len(log) != len(want) {
-		t.Fatalf("%d lines: %q", len(log), log)
+		t.Fatalf("%d lines: %q; want %d", len(log), log, len(want))
 	}
 	for i, l := range log {
 		if l.Text != want[i] || l.PID != 8756 {
@@ -154,7 +154,7 @@ func TestParseLogOfAMessageWithoutLineEnd(t *testing.T) {
 		}
 	}
 	if got := log[0].Time; !got.Equal(time.Date(2026, 11, 21, 11, 42, 24, 180e6, time.UTC)) {
-		t.Errorf("time %v", got)
+		t.Errorf("time %v; want 2026-11-21 11:42:24.18 UTC", got)
 	}
 	if got, want := log[0].String(), "[2026-11-21 11:42:24.180][8756][][gs_ctl]: gs_ctl notify ,datadir is /opt/omm/data/n3 "; got != want {
 		t.Errorf("String() = %q, want %q", got, want)

@@ -27,7 +27,7 @@ func FuzzSentFiles(f *testing.F) {
 		}
 		for name := range files {
 			if !filepath.IsLocal(name) {
-				t.Fatalf("file %q", name)
+				t.Fatalf("file %q; want a path inside the directory", name)
 			}
 		}
 	})

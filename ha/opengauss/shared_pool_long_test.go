@@ -24,7 +24,7 @@ func (c *sharers) makePool(members int) {
 	if text, err := os.ReadFile(kept); err == nil {
 		var pool respool.Cluster
 		if err := json.Unmarshal(text, &pool); err != nil || len(pool.Members) != members {
-			t.Fatalf("%s: %d members, %v", kept, len(pool.Members), err)
+			t.Fatalf("%s: %d members, %v; want %d", kept, len(pool.Members), err, members)
 		}
 		c.use(pool)
 		return

@@ -118,7 +118,8 @@ func TestSharedStandbySiteIsNotStarted(t *testing.T) {
 			flag, err := e.SetRunMode(step.following)
 			text, rerr := os.ReadFile(inst)
 			if err := errors.Join(err, rerr); err != nil || flag != step.flag || !strings.Contains(string(text), "# by hand\nCLUSTER_RUN_MODE = "+step.dss+"\n") {
-				t.Errorf("%q, following %v: %q, %v\n%s", mode, step.following, flag, err, text)
+				t.Errorf("%q, following %v: %q, %v\n%s\nwant the flag %v, and CLUSTER_RUN_MODE = %s below the comment",
+					mode, step.following, flag, err, text, step.flag, step.dss)
 			}
 		}
 	}

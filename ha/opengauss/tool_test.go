@@ -134,7 +134,7 @@ func TestOutcomeIsCheckedAgainstTheRole(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			r, err := c.do(scripted(t, opt, c.answers...))
 			if r.Outcome != c.want || !errors.Is(err, c.err) || (err != nil) != (c.err != nil) || ha.Uncertain(err) != c.uncertain {
-				t.Errorf("%v (%q), %v, uncertain %v", r.Outcome, r.Line, err, ha.Uncertain(err))
+				t.Errorf("%v (%q), %v, uncertain %v; want %v, %v, uncertain %v", r.Outcome, r.Line, err, ha.Uncertain(err), c.want, c.err, c.uncertain)
 			}
 		})
 	}
@@ -218,7 +218,7 @@ func TestOptionsFollowTheRelease(t *testing.T) {
 		}
 	}
 	if len(s.runs) > 0 {
-		t.Errorf("ran %q", s.runs)
+		t.Errorf("ran %q; want no command", s.runs)
 	}
 }
 
@@ -484,7 +484,7 @@ func TestInitByTool(t *testing.T) {
 		t.Fatal(err)
 	}
 	if strings.Contains(line, secret) || password != secret+"\n" || !strings.Contains(line, " -U omm -c --locale=C") {
-		t.Errorf("%q, file %q", line, password)
+		t.Errorf("%q, file %q; want the password only in the file, and the options in the command", line, password)
 	}
 	_, after, _ := strings.Cut(line, "--pwfile=")
 	file, _, _ := strings.Cut(after, " ")

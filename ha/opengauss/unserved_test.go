@@ -95,7 +95,7 @@ func TestInterruptedInit(t *testing.T) {
 				t.Fatal(err)
 			}
 			if o, err := m.engine.Observe(ctx); err != nil || o.Data != ha.DataPresent || o.Unserved != (name == "init") {
-				t.Errorf("afterwards: %+v, %v", o, err)
+				t.Errorf("afterwards: %+v, %v; want data, which is unserved only after Init", o, err)
 			}
 		})
 	}

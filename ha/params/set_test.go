@@ -32,10 +32,10 @@ func TestParseAndRestrict(t *testing.T) {
 		s, err := params.Parse("f", fmt.Appendf(nil, "parameters: {%s}\naccess: [%s]", tt.parameters, tt.rule))
 		text := fmt.Sprint(err)
 		if (err == nil) != (tt.problem == "") || !strings.Contains(text, tt.problem) || strings.Contains(text, "hunter2") {
-			t.Errorf("%.80v: error %v", tt, err)
+			t.Errorf("%.80v: error %v; want an error with %q, or nil for none, and no password", tt, err, tt.problem)
 		}
 		if got := strings.Join(s.Restricted(), " "); err == nil && got != tt.restricted {
-			t.Errorf("%v: restricted %q", tt, got)
+			t.Errorf("%v: restricted %q; want %q", tt, got, tt.restricted)
 		}
 	}
 	for _, truncated := range []string{"", "parameters: {a: b}"} {
@@ -64,7 +64,7 @@ func TestEditingPreservesValues(t *testing.T) {
 			t.Fatalf("%s was read as %q: %v", text, got, err)
 		}
 		if diff := params.Diff(last, s); (len(diff) == 0) != s.Equal(last) {
-			t.Fatalf("%q to %q: %q", last, s, diff)
+			t.Fatalf("%q to %q: %q; want differences exactly if the two are unequal", last, s, diff)
 		}
 		last = s
 	}

@@ -83,7 +83,7 @@ func TestFailingSetup(t *testing.T) {
 		t.Errorf("init: %v; want an error with \"no such luck\"", err)
 	}
 	if o := m.observe(ctx, t); o.Running || o.Data != ha.DataNone {
-		t.Errorf("afterwards: %+v", o)
+		t.Errorf("afterwards: %+v; want neither a server nor data", o)
 	}
 }
 
@@ -129,7 +129,7 @@ func TestRejectedMemberGivesAdvice(t *testing.T) {
 	primary.exec(ctx, t, "DROP OWNED BY gausskit", "DROP ROLE gausskit")
 	err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()})
 	if err == nil || !strings.Contains(err.Error(), "CREATE ROLE gausskit LOGIN REPLICATION") || !strings.Contains(err.Error(), "GRANT EXECUTE ON FUNCTION pg_catalog.pg_ls_dir") {
-		t.Errorf("rejoin: %v", err)
+		t.Errorf("rejoin: %v; want the statements that create the role and grant its rights", err)
 	}
 }
 
@@ -203,7 +203,7 @@ func (m *member) byInitdb(ctx context.Context, t testing.TB, sql string) {
 		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 		cmd.Stdin = strings.NewReader(input)
 		if out, err := cmd.CombinedOutput(); err != nil || strings.Contains(string(out), "ERROR:") {
-			t.Fatalf("%s failed: %v: %s", program, err, out)
+			t.Fatalf("%s failed: %v: %s; want success without an ERROR line", program, err, out)
 		}
 	}
 	run("", "initdb", "-D", m.cfg.DataDir, "-U", "postgres", "-A", "trust", "-k", "--wal-segsize=1")

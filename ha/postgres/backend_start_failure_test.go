@@ -39,6 +39,6 @@ func TestForkFailureBeforeTheStartupMessage(t *testing.T) {
 	_, err = conn.Write([]byte("a startup message"))
 	var refusal *pgconn.PgError
 	if !errors.As(err, &refusal) || refusal.Message != "could not fork new process for connection: Resource temporarily unavailable" {
-		t.Errorf("heard %v", err)
+		t.Errorf("heard %v; want the server's message about the failed fork", err)
 	}
 }

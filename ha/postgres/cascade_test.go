@@ -226,7 +226,7 @@ func TestCascadeStandby(t *testing.T) {
 		holders = append(holders, h.Holder)
 	}
 	if got := slices.Compact(holders); !slices.Equal(got, []ha.MemberID{"m-1", "m-2"}) { // a primary may be elected again on a busy machine
-		t.Errorf("primaries: %v", got)
+		t.Errorf("primaries: %v; want m-1 and then m-2", got)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -42,7 +42,7 @@ func TestFailedStartReportsTheCause(t *testing.T) {
 			}
 			err = m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1})
 			if err == nil || !strings.Contains(err.Error(), "PANIC:  could not locate a valid checkpoint record") || strings.Contains(err.Error(), "Future log output") {
-				t.Errorf("start: %v", err)
+				t.Errorf("start: %v; want the server's PANIC line, without the hint about its log", err)
 			}
 		})
 	}
@@ -76,7 +76,7 @@ func TestMissingTablespaceDirectoryIsNamed(t *testing.T) {
 		return err != nil
 	})
 	if !strings.Contains(err.Error(), space) {
-		t.Errorf("start: %v", err)
+		t.Errorf("start: %v; want the tablespace %s in the error", err, space)
 	}
 }
 
@@ -108,7 +108,7 @@ func TestUnreachableUpstream(t *testing.T) {
 	cfg := config("m1", filepath.Join(closed, "deep", "m1"), 5432)
 	_, err := postgres.New(cfg)
 	if err == nil || !strings.Contains(err.Error(), "cannot enter "+closed) {
-		t.Errorf("New: %v", err)
+		t.Errorf("New: %v; want an error that names the closed directory", err)
 	}
 }
 

@@ -21,10 +21,10 @@ func TestCopyProgressIsSeparatedFromErrors(t *testing.T) {
 		"":                                              false,
 	} {
 		if got := e.readCopyProgress(line); got != progress {
-			t.Errorf("%q: got %v", line, got)
+			t.Errorf("%q: got %v; want %v", line, got, progress)
 		}
 	}
 	if got := e.copied.Progress(); got != (ha.CopyProgress{Done: 512 * ha.KiB, Total: 23 * ha.MiB}) {
-		t.Errorf("progress: %+v", got)
+		t.Errorf("progress: %+v; want 512 KiB of 23 MiB", got)
 	}
 }

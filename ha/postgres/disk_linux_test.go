@@ -37,7 +37,7 @@ func TestStopOnAReadOnlyDisk(t *testing.T) {
 	testkit.Must(t, syscall.Mount("", dir, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
 	testkit.Must(t, m.engine.Stop(ctx, ha.StopKill))
 	if o := m.observe(ctx, t); o.Running {
-		t.Errorf("stopped: %+v", o)
+		t.Errorf("stopped: %+v; want no running server", o)
 	}
 }
 
@@ -154,7 +154,7 @@ func TestServerWhoseVolumeIsElsewhere(t *testing.T) {
 			}
 			for range 2 { // the second iteration uses a new manager
 				if o := m.observe(ctx, t); !o.Running || o.Role != ha.RolePrimary || o.Problem == "" {
-					t.Errorf("observed: %+v", o)
+					t.Errorf("observed: %+v; want a running primary with a problem", o)
 				}
 				if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}); err == nil {
 					t.Error("another server was started beside it")

@@ -43,7 +43,7 @@ func TestServerWhoseDirectoryMoved(t *testing.T) {
 				}
 				testkit.Must(t, m.Write(ctx, "it accepts writes"))
 				if o := m.observe(ctx, t); !o.Running || o.Role != ha.RolePrimary || o.Problem == "" {
-					t.Errorf("observed: %+v", o)
+					t.Errorf("observed: %+v; want a running primary with a problem", o)
 				}
 				if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}); err == nil {
 					t.Error("another server was started beside it")

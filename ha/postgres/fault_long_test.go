@@ -211,7 +211,7 @@ func TestOlderReleasesRestartToFollow(t *testing.T) {
 	testkit.Must(t, err)
 	testkit.Must(t, standby.engine.Detach(ctx))
 	if o := standby.observe(ctx, t); o.Upstream != "" || o.Streaming {
-		t.Errorf("detached: %+v", o)
+		t.Errorf("detached: %+v; want no upstream and no stream", o)
 	}
 	testkit.Must(t, standby.engine.Follow(ctx, primary.Upstream()))
 	standby.streams(ctx, t)
@@ -371,7 +371,7 @@ func TestFastStopOfAFrozenServerIsUncertain(t *testing.T) {
 	glance, cancelGlance := context.WithTimeout(ctx, 100*time.Millisecond)
 	defer cancelGlance()
 	if o := m.observe(glance, t); !o.Running || o.Answers {
-		t.Errorf("observed: %+v", o)
+		t.Errorf("observed: %+v; want a running server that does not respond", o)
 	}
 	testkit.Must(t, m.Thaw()) // the shutdown signal is still pending
 	eventually(ctx, t, func() bool { return !m.observe(ctx, t).Running })

@@ -179,6 +179,6 @@ func TestServerExitReportsTheCause(t *testing.T) {
 		t.Error("the end of the server is certain")
 	}
 	if o := m.observe(ctx, t); o.Running {
-		t.Errorf("observed: %+v", o)
+		t.Errorf("observed: %+v; want no running server", o)
 	}
 }

@@ -40,7 +40,7 @@ func TestForeignDirectoryIsNotTouched(t *testing.T) {
 		t.Errorf("init of a foreign directory: %v", err)
 	}
 	if o := m.observe(ctx, t); o.Data != ha.DataForeign || o.Running {
-		t.Errorf("observed: %+v", o)
+		t.Errorf("observed: %+v; want foreign data, and no server", o)
 	}
 	if text, err := os.ReadFile(file); err != nil || string(text) != "ten years of work" {
 		t.Errorf("the file: %q, %v; want string(text) = \"ten years of work\" and no error", text, err)
@@ -72,7 +72,7 @@ func TestDataOfAnotherClusterIsNotReplaced(t *testing.T) {
 		}
 	}
 	if after := stranger.observe(ctx, t); after.SystemID != before.SystemID || after.Running || !after.Clean {
-		t.Errorf("observed: %+v", after)
+		t.Errorf("observed: %+v; want the same database, cleanly stopped", after)
 	}
 }
 
@@ -160,6 +160,6 @@ func TestServerRunsAsTheConfiguredUser(t *testing.T) {
 		t.Errorf("the server runs as uid %s, want %s", got, nobody.Uid)
 	}
 	if o := m.observe(ctx, t); !o.Writable {
-		t.Errorf("observed: %+v", o)
+		t.Errorf("observed: %+v; want a writable server", o)
 	}
 }

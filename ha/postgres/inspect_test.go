@@ -86,7 +86,7 @@ func TestArchiveAndSlotWarnings(t *testing.T) {
 	})
 	o := m.observe(ctx, t)
 	if u := o.Usage; !u.Archiving || u.InactiveSlots != 1 || u.OldestSlot != "forgotten" || u.Connections == 0 {
-		t.Errorf("usage: %+v", u)
+		t.Errorf("usage: %+v; want archiving, connections, and the inactive slot forgotten", u)
 	}
 	if want := m.ask(ctx, t, "SELECT split_part(version(), ' ', 2)"); o.ServerVersion != want {
 		t.Errorf("version %q, want %q", o.ServerVersion, want)

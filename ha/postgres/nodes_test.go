@@ -159,7 +159,7 @@ func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	}
 	for _, m := range status().Members {
 		if told := strings.Contains(m.Status.Problem, "rejected by "+string(primary.cfg.Member)); told == (m.Name == primary.cfg.Member) {
-			t.Errorf("%s, %v: problem %q", m.Name, m.Status.State, m.Status.Problem)
+			t.Errorf("%s, %v: problem %q; want the rejection reported by the standbys only", m.Name, m.Status.State, m.Status.Problem)
 		}
 	}
 	primary.exec(ctx, t, "SET synchronous_commit = local", "ALTER ROLE gausskit PASSWORD '"+stored+"'")

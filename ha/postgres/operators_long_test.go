@@ -135,7 +135,7 @@ func TestAlterSystemOnAStandby(t *testing.T) {
 	b.exec(ctx, t, "ALTER SYSTEM SET synchronous_standby_names = ''", "SELECT pg_reload_conf()")
 	testkit.Must(t, b.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m3"}}}))
 	if o := b.observe(ctx, t); !o.Writable || o.Sync.K != 1 {
-		t.Errorf("promoted: %+v", o)
+		t.Errorf("promoted: %+v; want a writable server that waits for one standby", o)
 	}
 }
 
@@ -153,7 +153,7 @@ func TestAlterSystemOnAPrimary(t *testing.T) {
 	testkit.Must(t, m.engine.Stop(ctx, ha.StopImmediate))
 	m.start(ctx, t) // the start discards the operator's override
 	if o := m.observe(ctx, t); o.Sync.K != 0 || o.PendingRestart {
-		t.Errorf("started: %+v", o)
+		t.Errorf("started: %+v; want no synchronous standby, and no pending restart", o)
 	}
 	testkit.Must(t, m.Write(ctx, "a"))
 }
@@ -228,7 +228,7 @@ func TestStopDoesNotWaitForTheArchive(t *testing.T) {
 	defer cancel()
 	testkit.Must(t, m.engine.Stop(short, ha.StopFast))
 	if o := m.observe(ctx, t); !o.Clean {
-		t.Errorf("stopped: %+v", o)
+		t.Errorf("stopped: %+v; want a clean shutdown", o)
 	}
 	waiting, err := filepath.Glob(filepath.Join(m.cfg.DataDir, "pg_wal/archive_status/*.ready"))
 	if testkit.Must(t, err); len(waiting) == 0 {
@@ -258,7 +258,7 @@ func TestPromotionDoesNotWaitForTheArchive(t *testing.T) {
 	defer cancel()
 	testkit.Must(t, b.engine.Promote(short, ha.PromoteSpec{Term: 2, Timeline: 3}))
 	if kept, err := b.Has(ctx, "kept"); err != nil || !kept {
-		t.Errorf("kept: %v, %v", kept, err)
+		t.Errorf("kept: %v, %v; want the row", kept, err)
 	}
 }
 

@@ -79,7 +79,7 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 	}
 	o := m.observe(ctx, t)
 	if !o.PendingRestart || o.Capacity.Connections != 20 || o.Configured.Connections != 30 || o.Configured.Locks != o.Capacity.Locks {
-		t.Errorf("observed %+v", o)
+		t.Errorf("observed %+v; want a pending restart from 20 to 30 connections only", o)
 	}
 
 	before, err := os.ReadFile(file)
@@ -151,7 +151,7 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	testkit.Must(t, standby.engine.Stop(ctx, ha.StopFast))
 	waiting, err := standby.engine.SetParameters(ctx, standby.with(map[string]string{"work_mem": "9MB", "shared_buffers": "17MB"}))
 	if err != nil || waiting != nil {
-		t.Errorf("down: %q, %v", waiting, err)
+		t.Errorf("down: %q, %v; want no parameter that waits for a restart", waiting, err)
 	}
 	standby.follow(ctx, t, primary)
 	if got := standby.ask(ctx, t, "SELECT current_setting('work_mem') || ' ' || current_setting('shared_buffers')"); got != "9MB 17MB" {
@@ -238,7 +238,7 @@ func TestMaxConnectionsIsRaisedAndLowered(t *testing.T) {
 		for _, m := range members {
 			waiting, err := m.engine.SetParameters(ctx, m.with(map[string]string{"max_connections": connections}))
 			if err != nil || !slices.Equal(waiting, []string{"max_connections"}) {
-				t.Fatalf("%s: waiting %q, %v", m.cfg.Member, waiting, err)
+				t.Fatalf("%s: waiting %q, %v; want only max_connections", m.cfg.Member, waiting, err)
 			}
 		}
 		var order []ha.MemberID

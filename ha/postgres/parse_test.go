@@ -40,7 +40,7 @@ func TestSlotNames(t *testing.T) {
 	for _, m := range []ha.MemberID{"m1", "m-1", "m_1", "m_d1", "m__1", "m--1", "m.1", "m_p1", ha.MemberID(long), ha.MemberID(long + "b"), ha.MemberID(long + "c")} {
 		name := postgres.SlotName(m)
 		if other, taken := seen[name]; taken || len(name) > 63 || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != "" {
-			t.Errorf("%s: %q (also %q)", m, name, other)
+			t.Errorf("%s: %q (also %q); want a unique name of at most 63 lower-case letters, digits and underscores", m, name, other)
 		}
 		seen[name] = m
 	}

@@ -45,6 +45,6 @@ func TestExcessPermissionsAreRemoved(t *testing.T) {
 	}
 	wantMode(t, standby.cfg.DataDir+".run", 0o750)
 	if logs.FilterMessage("restricted file permissions that were too broad").FilterField(zap.String("path", standby.cfg.DataDir)).Len() != 1 {
-		t.Errorf("log: %v", logs.All())
+		t.Errorf("log: %v; want one message about restricted permissions of the data directory", logs.All())
 	}
 }

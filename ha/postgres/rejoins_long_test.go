@@ -79,14 +79,14 @@ func TestBlockedReplay(t *testing.T) {
 	late.follow(ctx, t, primary)
 	standby.exec(ctx, t, "SELECT pg_wal_replay_pause()")
 	if o := standby.observe(ctx, t); o.Unfit != "replay is paused manually" || o.NeedsRestart {
-		t.Errorf("paused: %+v", o)
+		t.Errorf("paused: %+v; want unfit because of the manual pause, without a restart", o)
 	}
 	standby.exec(ctx, t, "SELECT pg_wal_replay_resume()")
 	if o := standby.observe(ctx, t); o.Unfit != "" {
 		t.Errorf("resumed: %+v; want o.Unfit = \"\"", o)
 	}
 	if o := late.observe(ctx, t); o.Unfit != "recovery_min_apply_delay is 1h" || o.ProblemCode != cause.ReplayDelayed || !o.Streaming {
-		t.Errorf("delayed: %+v", o)
+		t.Errorf("delayed: %+v; want a streaming standby that is unfit because of its delay", o)
 	}
 	// After a restart, the delayed standby first replays the WAL that it has received. The engine
 	// need not intervene, and a rejoin must not mistake the replay position for the end of the WAL.

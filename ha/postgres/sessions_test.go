@@ -49,7 +49,7 @@ func TestUserFunctionsAreNotCalled(t *testing.T) {
 			LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.caught VALUES (current_user); RETURN ''; END $$`)
 	primary.replaceEngine() // a new engine opens new sessions
 	if o := primary.observe(ctx, t); !o.Writable || len(o.Receivers) != 1 || !o.Receivers[0].Streaming {
-		t.Errorf("observed: %+v", o)
+		t.Errorf("observed: %+v; want a writable primary with one streaming receiver", o)
 	}
 	testkit.Must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
 	testkit.Must(t, primary.engine.SetSync(ctx, ha.SyncSet{}))

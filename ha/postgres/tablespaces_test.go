@@ -49,7 +49,7 @@ func TestBinariesMatchTheDataVersion(t *testing.T) {
 	testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
 	newer := fakeRelease(t, "99.1")
 	if b, err := postgres.FindBinaries(ctx); err != nil || b.Dir != newer {
-		t.Fatalf("found %+v, %v", b, err)
+		t.Fatalf("found %+v, %v; want the binaries in %s", b, err, newer)
 	}
 	primary.replaceEngine()
 	if b := primary.engine.Binaries(); b.Major != real.Major {

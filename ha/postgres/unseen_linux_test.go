@@ -108,7 +108,7 @@ func TestServerOfAnotherUser(t *testing.T) {
 		t.Fatalf("the server can be looked at: %v", err)
 	}
 	if o := m.observe(ctx, t); !o.Running || !o.Writable {
-		t.Errorf("observed: %+v", o)
+		t.Errorf("observed: %+v; want a writable server", o)
 	}
 	// Another test may be starting a server that this user cannot inspect. Until that server writes
 	// its lock file, its data directory is unknown and the engine refuses to act. Retry, as a manager

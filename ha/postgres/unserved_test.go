@@ -42,13 +42,13 @@ func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 			}
 			testkit.Must(t, m.engine.Stop(ctx, how))
 			if o := m.observe(ctx, t); o.Unserved {
-				t.Errorf("stopped: %+v", o)
+				t.Errorf("stopped: %+v; want data that has been served", o)
 			}
 			// After recovery as a standby, data that crashed before its first checkpoint would look
 			// new, so the marker is removed first.
 			testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 			if o := m.observe(ctx, t); o.Unserved {
-				t.Errorf("recovered: %+v", o)
+				t.Errorf("recovered: %+v; want data that has been served", o)
 			}
 			if err := m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); !errors.Is(err, postgres.ErrForeignData) {
 				t.Errorf("rejoin of data that was served: %v", err)
@@ -56,7 +56,7 @@ func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 			for _, rubbish := range []string{"", "{", "{}", `{"systemId":"1","checkpoint":"x"}`} {
 				testkit.Must(t, os.WriteFile(marker, []byte(rubbish), 0o600))
 				if o := m.observe(ctx, t); o.Unserved || o.Problem != "" {
-					t.Errorf("marker %q: %+v", rubbish, o)
+					t.Errorf("marker %q: %+v; want data that has been served, and no problem", rubbish, o)
 				}
 			}
 		})
@@ -92,7 +92,7 @@ func TestInterruptedInit(t *testing.T) {
 			}
 			cancel()
 			if err := <-done; !ha.Uncertain(err) {
-				t.Errorf("interrupted: %v", err)
+				t.Errorf("interrupted: %v; want an uncertain outcome", err)
 			}
 			// Create the files that a killed manager would leave behind.
 			testkit.Must(t, os.MkdirAll(filepath.Join(m.cfg.DataDir, "global"), 0o700))
@@ -106,7 +106,7 @@ func TestInterruptedInit(t *testing.T) {
 			}
 			testkit.Must(t, do(m))
 			if o := m.observe(ctx, t); o.Data != ha.DataPresent || o.Unserved != (name == "init") {
-				t.Errorf("afterwards: %+v", o)
+				t.Errorf("afterwards: %+v; want data, which is unserved only after Init", o)
 			}
 		})
 	}

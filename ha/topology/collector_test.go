@@ -261,7 +261,7 @@ func TestFreshTransactionsAreNotErrant(t *testing.T) {
 		c.afterEachRead = func(string) { commit(":1-2") }
 		c.discover("p>a p", "p:1")
 		if problems := Analyze(c.last, Thresholds{}); len(problems) > 0 {
-			t.Errorf("problems: %+v", problems)
+			t.Errorf("problems: %+v; want none", problems)
 		}
 	})
 }
@@ -308,7 +308,7 @@ func TestDetectionDoesNotMistakeASilentServerForMySQL(t *testing.T) {
 	address := testkit.NewMute(t).Address
 	c := Collector{Drivers: []Driver{&dialing{kind: MySQL}, &dialing{kind: PostgreSQL}}, Timeout: time.Minute}
 	if s, err := c.Discover(t.Context(), address); err != nil || s.Kind != PostgreSQL {
-		t.Errorf("kind %q: %v", s.Kind, err)
+		t.Errorf("kind %q: %v; want PostgreSQL", s.Kind, err)
 	}
 	if _, err := (&Collector{}).Discover(t.Context(), address); FailureOf(err) != Foreign || errors.Is(err, context.Canceled) {
 		t.Errorf("without drivers: %v", err)

@@ -30,7 +30,7 @@ func TestDetectionTriesTheLoginOfEachDriver(t *testing.T) {
 	gauss := login{kind: OpenGauss, rejected: true}
 	c := &Collector{Drivers: []Driver{login{kind: PostgreSQL}, gauss}}
 	if s, err := c.Discover(t.Context(), "db:1"); err != nil || s.Kind != PostgreSQL {
-		t.Errorf("kind %q: %v", s.Kind, err)
+		t.Errorf("kind %q: %v; want PostgreSQL", s.Kind, err)
 	}
 	c = &Collector{Drivers: []Driver{login{kind: PostgreSQL, rejected: true}, gauss}}
 	if _, err := c.Discover(t.Context(), "db:1"); FailureOf(err) != Denied || !strings.Contains(err.Error(), "the postgresql user") {

@@ -58,7 +58,7 @@ func TestUnknownPositionsProveNothing(t *testing.T) {
 	known := Position{LSN: 5, Timeline: 1}
 	for _, p := range []Position{{}, {LSN: 9, Timeline: 2}, executed(":1")} {
 		if p.Compare(known) != Unknown || p.Contains(known) || known.Contains(p) {
-			t.Errorf("%s is %s", p, p.Compare(known))
+			t.Errorf("%s is %s; want no order between the positions", p, p.Compare(known))
 		}
 	}
 }

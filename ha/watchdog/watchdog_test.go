@@ -145,7 +145,7 @@ func TestArmFeedDisarm(t *testing.T) {
 		t.Errorf("disarmed: %v; open %v, %s", err, d.open, d.state(t))
 	}
 	if info, err := dev.Info(); err != nil || info != (watchdog.Info{Identity: "Fake"}) {
-		t.Errorf("info: %+v, %v", info, err)
+		t.Errorf("info: %+v, %v; want only the identity Fake", info, err)
 	}
 }
 

@@ -48,11 +48,11 @@ func TestMissingFunctionsAreErrorsOfTheirCalls(t *testing.T) {
 	err = lib.Resolve([]clib.Symbol{{Name: "sample_four", Func: &four}, {Name: "sample_one", Func: &one}, {Name: "sample_five", Func: &five}})
 	var missing *clib.SymbolError
 	if !errors.As(err, &missing) || strings.Join(missing.Names, " ") != "sample_four sample_five" || !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("error %v", err)
+		t.Errorf("error %v; want ErrUnsupported with the names sample_four and sample_five", err)
 	}
 	for _, name := range []string{"", "sample_three", "sample_one\x00"} {
 		if f, err := lib.Lookup(name); f != nil || !errors.Is(err, errors.ErrUnsupported) {
-			t.Errorf("Lookup(%q) = %v, %v", name, f, err)
+			t.Errorf("Lookup(%q) = %v, %v; want ErrUnsupported", name, f, err)
 		}
 	}
 }
@@ -98,12 +98,12 @@ func TestOpenReportsTheCause(t *testing.T) {
 	for _, name := range []string{"", "a\x00b", filepath.Join(t.TempDir(), "libnone.so")} {
 		lib, err := clib.Open(name)
 		if err == nil || lib != nil || !strings.HasPrefix(err.Error(), "clib: open library") {
-			t.Errorf("Open(%q) = %v, %v", name, lib, err)
+			t.Errorf("Open(%q) = %v, %v; want an error about opening the library", name, lib, err)
 		}
 	}
 	_, err := clib.Open("/nowhere/libnone.so")
 	if clib.Enabled != !errors.Is(err, clib.ErrNoCgo) {
-		t.Errorf("cgo %v: %v", clib.Enabled, err)
+		t.Errorf("cgo %v: %v; want ErrNoCgo exactly without cgo", clib.Enabled, err)
 	}
 }
 

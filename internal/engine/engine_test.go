@@ -43,7 +43,7 @@ func TestSyncGrammar(t *testing.T) {
 			return nil
 		})
 		if c.names == "" && err == nil || c.names != "" && (err != nil || k != c.k || strings.Join(names, " ") != c.names) {
-			t.Errorf("%s: %d of %q, %v", c.value, k, names, err)
+			t.Errorf("%s: %d of %q, %v; want %d of %q, or an error for none", c.value, k, names, err, c.k, c.names)
 		}
 	}
 	refused := errors.New("no member")

@@ -349,7 +349,7 @@ func compareStep(t *testing.T, r *rand.Rand, tree *kvtree.Tree, m *model, now ti
 		before := m.revision
 		m.expire(now)
 		if got := tree.Expire(now); got != (m.revision != before) {
-			t.Errorf("Expire = %v", got)
+			t.Errorf("Expire = %v; want true exactly if the revision has changed", got)
 		}
 		return "expire"
 	default:

@@ -135,7 +135,7 @@ func TestLock(t *testing.T) {
 	const name = "streaming_lock_cd7eef1a2c1f11ee92b208002716c96f"
 	l, ok := gssdr.ParseLock("/opt/omm/tmp/" + name)
 	if !ok || l.Name() != name || l.Tool != gssdr.SDR {
-		t.Fatalf("read %+v, %v", l, ok)
+		t.Fatalf("read %+v, %v; want the lock of gs_sdr named %s", l, ok, name)
 	}
 	for _, other := range []string{"streaming_lock_", "streaming_cabin", "ddr_lock_1", ".s.PGSQL.26000"} {
 		if l, ok := gssdr.ParseLock(other); ok {
@@ -186,13 +186,13 @@ func TestFirstValueWins(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n, ok := keep.Get(6001); n != 128 || !ok {
-		t.Errorf("6001 had %d, %v", n, ok)
+		t.Errorf("6001 had %d, %v; want 128", n, ok)
 	}
 	if n, ok := keep.Get(6003); ok {
 		t.Errorf("half a number is read as %d", n)
 	}
 	if got := fmt.Sprint(keep.With(gssdr.Kept{Instance: 6002, Segments: 1}).With(gssdr.Kept{Instance: 6004, Segments: 9})); got != "6001:128\n6002:256\n6004:9\n" {
-		t.Errorf("written %q", got)
+		t.Errorf("written %q; want the earlier value of 6002 kept, and 6004 added", got)
 	}
 	if _, err := gssdr.ParseKeep("6001=128\n"); !errors.Is(err, gssdr.ErrInvalid) {
 		t.Errorf("another line: %v; want ErrInvalid", err)

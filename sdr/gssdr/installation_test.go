@@ -57,7 +57,7 @@ func TestInstallationAsOMReadsIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s := x.Servers[1]; !x.HasCM || !s.Cascade || s.SSHIP.String() != "172.16.0.2" || s.SSHPort != 2222 {
-		t.Errorf("read %+v", x)
+		t.Errorf("read %+v; want CM, and a cascade standby with SSH on 172.16.0.2:2222", x)
 	}
 	for _, want := range []string{
 		"PGHOST=/opt/omm/om/omm_mppdb", "GAUSSLOG=/var/log/gaussdb/omm", "PATH=/opt/omm/app/bin:/opt/omm/om/script/gspylib/pssh/bin:/opt/omm/om/script",

@@ -69,7 +69,7 @@ func TestRealLoginHasTheFormatOfSeal(t *testing.T) {
 		"9kEwbe2O1l7F3JnzD1CPP1USecAI9GpE9yTY6kJeWEZgqHSPYqM0oqOC2PY0VUBT6AaaZB5LtEK41rrVCrl1+Q==",
 	} {
 		if l, err := k.Open(text); !errors.Is(err, gssdr.ErrOtherKeys) || len(text) != len(knownText) {
-			t.Errorf("opened %v, %v", l, err)
+			t.Errorf("opened %v, %v; want ErrOtherKeys", l, err)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestPasswordsAreNeverPrinted(t *testing.T) {
 	for _, bad := range []string{password + " ", password + "|", password + "ä", strings.Repeat(password, 100)} {
 		_, err := gssdr.NewLogin("a b", bad)
 		if !errors.Is(err, gssdr.ErrInvalid) || !strings.Contains(err.Error(), "user name") || !regexp.MustCompile("password (contains|is longer)").MatchString(err.Error()) {
-			t.Errorf("error %v", err)
+			t.Errorf("error %v; want ErrInvalid about both the user name and the password", err)
 		}
 		b.WriteString(fmt.Sprint(err))
 	}
@@ -167,7 +167,7 @@ func FuzzOpen(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		l, err := k.Open(text)
 		if (err == nil) != (l != gssdr.Login{}) {
-			t.Fatalf("%q is %v, %v", text, l, err)
+			t.Fatalf("%q is %v, %v; want either a value or an error", text, l, err)
 		}
 	})
 }

@@ -95,7 +95,7 @@ func TestSeconds(t *testing.T) {
 	}
 	for _, s := range []gssdr.Seconds{"", "x", "-1", "99999999999999"} {
 		if d, ok := s.Duration(); ok {
-			t.Errorf("%q are %v", s, d)
+			t.Errorf("%q are %v; want no duration", s, d)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func TestRecord(t *testing.T) {
 	text := golden(t, "cluster_conf_record")
 	r, err := gssdr.ParseRecord("", []byte(text))
 	if err != nil || !same(r, pair()) {
-		t.Fatalf("read %v, %v", r, err)
+		t.Fatalf("read %v, %v; want the pair of the example", r, err)
 	}
 	if got := r.Record(); got != strings.TrimSuffix(text, "\n") {
 		t.Errorf("written\n%s\nwant\n%s", got, text)
@@ -57,7 +57,7 @@ func TestRecord(t *testing.T) {
 func TestXML(t *testing.T) {
 	r, err := gssdr.ParseXML("cluster.xml", []byte(golden(t, "cluster.xml")))
 	if err != nil || !same(r, pair()) {
-		t.Fatalf("read %v, %v", r, err)
+		t.Fatalf("read %v, %v; want the pair of the example", r, err)
 	}
 }
 
@@ -151,11 +151,11 @@ func TestAllProblemsAreReported(t *testing.T) {
 			_, err := tt.parse("j", []byte(tt.text))
 			var in *gssdr.InputError
 			if !errors.As(err, &in) || !errors.Is(err, gssdr.ErrInvalid) {
-				t.Fatalf("got %v", err)
+				t.Fatalf("got %v; want an InputError that wraps ErrInvalid", err)
 			}
 			for i, p := range in.Problems {
 				if i >= len(tt.want) || p.Error() != tt.want[i] {
-					t.Errorf("problem %d: %s", i, p.Error())
+					t.Errorf("problem %d: %s; want the problems in the table", i, p.Error())
 				}
 			}
 			if len(in.Problems) < len(tt.want) {
@@ -237,7 +237,7 @@ func TestLargeFilesAreHandledQuickly(t *testing.T) {
 	text := `{"remoteClusterConf": {"port": 1, "shards": [[` + strings.TrimSuffix(strings.Repeat(bad, (gssdr.MaxInput-300)/len(bad)), ",") + `]]}, "localClusterConf": {"port": 1, "shards": []}}`
 	var in *gssdr.InputError
 	if _, err := gssdr.ParseJSON("", []byte(text)); !errors.As(err, &in) || len(in.Problems) > 60 {
-		t.Errorf("%d problems", len(in.Problems))
+		t.Errorf("%d problems; want at most 60", len(in.Problems))
 	}
 	if _, err := gssdr.ParseJSON("", make([]byte, gssdr.MaxInput+1)); err == nil || !strings.Contains(err.Error(), "larger than") {
 		t.Errorf("a file above the limit: %v", err)

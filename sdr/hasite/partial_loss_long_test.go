@@ -84,7 +84,7 @@ func TestFailoverOfHalfASite(t *testing.T) {
 			t.Errorf("with a server that writes on: %v", err)
 		}
 		if !strings.Contains(asked, "the state of "+string(primary)) {
-			t.Errorf("asked %q", asked)
+			t.Errorf("asked %q; want a question about the state of the primary", asked)
 		}
 		if l.writable(l.south) {
 			t.Error("there are two databases")

@@ -250,12 +250,12 @@ func TestStartReplacesData(t *testing.T) {
 	}
 	asked := l.run(sdr.Start(l.north, l.south))
 	if len(asked) != 1 || !strings.Contains(asked[0], "All data of south will be replaced with a copy of north") || !strings.Contains(asked[0], "accepts writes") {
-		t.Errorf("asked %q", asked)
+		t.Errorf("asked %q; want one question, which says that south accepts writes and loses its data", asked)
 	}
 	l.wants("north", "south")
 	for _, name := range l.south.names {
 		if rows := l.servers.Server(name).Rows(); !slices.Equal(rows, []string{"of north"}) {
-			t.Errorf("%s has %q", name, rows)
+			t.Errorf("%s has %q; want only the row of north", name, rows)
 		}
 	}
 	stopWriting := l.write()

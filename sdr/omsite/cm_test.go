@@ -166,7 +166,7 @@ func TestCMThatCannotBeStopped(t *testing.T) {
 				w.fail = func(args []string) bool { return args[0] == "cm_ctl" && args[1] == "stop" }
 				err := w.runner(switchover).Run(t.Context())
 				if err == nil || !strings.Contains(err.Error(), "north: cm_ctl stop did not stop CM: no space left on device") {
-					t.Errorf("got %v", err)
+					t.Errorf("got %v; want the cause that cm_ctl printed", err)
 				}
 				if w.Hosts["s1"].Role == rolePrimary {
 					t.Error("the other site has taken over")

@@ -208,7 +208,7 @@ func TestConfirmationWarnsOfCM(t *testing.T) {
 		r, asked := w.runner(failoverLost), ""
 		r.Confirm = func(_ context.Context, question string) (bool, error) { asked = question; return false, nil }
 		if err := r.Run(t.Context()); err == nil || !strings.Contains(asked, "$GAUSSHOME/bin/"+stopFile) {
-			t.Errorf("asked %q: %v", asked, err)
+			t.Errorf("asked %q: %v; want a failure after a question about CM's stop file", asked, err)
 		}
 	})
 }
@@ -221,7 +221,7 @@ func TestNodeThatCMDoesNotList(t *testing.T) {
 			return plan.Result{}, h == w.Hosts["n2"] && slices.Contains(args, scripts.OwnParameters) && args[4] == "list"
 		}
 		if err := w.runner(switchover).Run(t.Context()); err == nil || !strings.Contains(err.Error(), "shows "+doubleMode+" as []") {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v; want an error about the empty setting", err)
 		}
 	})
 }

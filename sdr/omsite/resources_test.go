@@ -25,7 +25,7 @@ func FuzzVirtualIPs(f *testing.F) {
 	f.Add([]byte(resourceFile))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		if got, err := virtualIPs(raw); slices.Contains(got, "") || (err != nil && got != nil) {
-			t.Errorf("virtualIPs(%q) = %q, %v", raw, got, err)
+			t.Errorf("virtualIPs(%q) = %q, %v; want either addresses or an error", raw, got, err)
 		}
 	})
 }

@@ -78,7 +78,7 @@ func TestDualModeHasNoQuotes(t *testing.T) {
 	w.run(start)
 	for name, h := range w.Hosts {
 		if text := h.Files["/data/"+confFile]; !strings.Contains(text, "ss_disaster_mode = dorado\n") {
-			t.Errorf("%s has:\n%s", name, text)
+			t.Errorf("%s has:\n%s\nwant ss_disaster_mode = dorado", name, text)
 		}
 	}
 }

@@ -307,7 +307,7 @@ func TestTransactionThatIsTooLarge(t *testing.T) {
 	for _, size := range []int{1600 << 10, 2<<20 - 100, 2<<20 + 100, 3 << 20, 20 << 20} {
 		_, err := store.Commit(t.Context(), dcs.Txn{Then: []dcs.Op{{Key: "a", Value: make([]byte, size)}}})
 		if !errors.Is(err, dcs.ErrInvalid) || errors.Is(err, dcs.ErrUnavailable) || dcs.Uncertain(err) {
-			t.Errorf("%d bytes: %v", size, err)
+			t.Errorf("%d bytes: %v; want a certain ErrInvalid", size, err)
 		}
 	}
 	put(t, store, "a", "1")

@@ -142,7 +142,7 @@ func TestIssue19597CandidateThatLostItsLeaseNeverWins(t *testing.T) {
 		t.Errorf("candidate without a lease: %v, want ErrLeaseNotFound", err)
 	}
 	if got := value(load(t, store, ""), "grant"); got != "absent" {
-		t.Errorf("grant = %s", got)
+		t.Errorf("grant = %s; want absent", got)
 	}
 }
 
@@ -184,7 +184,7 @@ func TestIssue22123FailedReleaseIsNotForgotten(t *testing.T) {
 		t.Errorf("release with an ended context: %v, want a certain error", err)
 	}
 	if got := value(load(t, store, ""), "grant"); got != "m1" {
-		t.Fatalf("grant = %s", got)
+		t.Fatalf("grant = %s; want m1", got)
 	}
 	if err := release(t.Context(), store, rev); err != nil {
 		t.Errorf("second release: %v", err)
@@ -262,7 +262,7 @@ func TestIssue22082RepeatedReleaseHurtsNoLaterHolder(t *testing.T) {
 		t.Errorf("repeated release: %v, want ErrConflict", err)
 	}
 	if got := value(load(t, ours, ""), "grant"); got != "m1 again" {
-		t.Errorf("grant = %s", got)
+		t.Errorf("grant = %s; want m1 again", got)
 	}
 }
 

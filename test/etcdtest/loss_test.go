@@ -91,7 +91,7 @@ func TestPacketLossLosesNoData(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(got, sent) {
-			t.Fatalf("round %d: %v", i, got)
+			t.Fatalf("round %d: %v; want the bytes that were sent", i, got)
 		}
 		if time.Since(asked) > etcdtest.FirstRTO {
 			late++

@@ -201,7 +201,7 @@ func TestUpgrade(t *testing.T) {
 	l.compare("the member that missed the upgrade returned", l.Hosts...)
 	for _, h := range l.Hosts {
 		if got := l.psql(h, "SELECT sum(n), encode(lo_get(77), 'escape') FROM spaced"); got != "1250025000|large" {
-			t.Errorf("%s has %s", h.Name, got)
+			t.Errorf("%s has %s; want 1250025000|large", h.Name, got)
 		}
 		l.shell(`test ! -e "$0$1"; test "$(ls "$0"/space | cut -c-5)" = PG_18`, h.Dir, upgradeDir)
 	}
@@ -431,7 +431,7 @@ func TestUpgradeOpenGauss(t *testing.T) {
 	}
 	for _, h := range l.Hosts {
 		if got := l.shell(gsql, h.Dir, "SELECT n, version() FROM kept"); !strings.HasPrefix(got, "42|") || !strings.Contains(got, "BUILD") {
-			t.Errorf("%s answers %s", h.Name, got)
+			t.Errorf("%s answers %s; want the row 42, from the new build", h.Name, got)
 		}
 	}
 }

@@ -265,7 +265,7 @@ func TestManagersReportStoreOutages(t *testing.T) {
 			st, err := m.Local().Await(s.ctx, func(st *ha.LocalStatus) bool { return !st.StoreSince.IsZero() })
 			testkit.Must(s.t, err)
 			if st.StoreSince.Before(stopped.Add(-time.Second)) || st.StoreProblem == "" || st.Member != m.Name() {
-				t.Errorf("%s says %+v", m.Name(), st)
+				t.Errorf("%s says %+v; want the member's own status, with a store problem since the outage", m.Name(), st)
 			}
 		}
 		testkit.Must(s.t, s.writer.AwaitWrite(s.ctx))

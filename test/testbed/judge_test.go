@@ -67,6 +67,6 @@ func TestWatcherReportsChanges(t *testing.T) {
 		t.Errorf("reported changes = %v, want %v", told, want)
 	}
 	if runs := w.Runs(); len(runs) != 2 || !runs["m1/a"] || !runs["m1/b"] {
-		t.Errorf("runs %v", runs)
+		t.Errorf("runs %v; want m1/a and m1/b", runs)
 	}
 }

@@ -83,7 +83,7 @@ func TestNetworkBreaksBetweenTwoParties(t *testing.T) {
 		}
 		t.Cleanup(func() { c.Close() })
 		if got := says(t, c, "answer"); got != "answer" {
-			t.Fatalf("%s to %s: %s", from, to, got)
+			t.Fatalf("%s to %s: %s; want the answer", from, to, got)
 		}
 		return c
 	}

@@ -72,10 +72,10 @@ func TestSeedDecidesAllFaults(t *testing.T) {
 func TestParseKinds(t *testing.T) {
 	got, err := parseKinds("kill server, isolate")
 	if err != nil || !slices.Equal(got, []kind{killServer, isolate}) {
-		t.Errorf("got %v, %v", got, err)
+		t.Errorf("got %v, %v; want killServer and isolate", got, err)
 	}
 	if e, err := parseEngine("opengauss"); err != nil || e != onGauss {
-		t.Errorf("got %v, %v", e, err)
+		t.Errorf("got %v, %v; want openGauss", e, err)
 	}
 	if _, err := parseEngine("oracle"); err == nil {
 		t.Error("parseEngine accepts oracle")

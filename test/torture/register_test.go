@@ -193,7 +193,7 @@ func TestStaleReadsAreFound(t *testing.T) {
 	for _, b := range r.Registers.Bad {
 		path := filepath.Join(dir, fmt.Sprintf("register-%d.html", b.register))
 		if page, err := os.ReadFile(path); err != nil || !bytes.Contains(page, []byte("read ")) {
-			t.Errorf("%s: %v, %d bytes", path, err, len(page))
+			t.Errorf("%s: %v, %d bytes; want a page with the reads", path, err, len(page))
 		}
 	}
 }

@@ -47,7 +47,7 @@ func runFor(t *testing.T, opts options) *result {
 		t.Fatalf("seed %d: %v", opts.seed, err)
 	}
 	if !r.Good {
-		t.Errorf("seed %d: %v", opts.seed, r.Why)
+		t.Errorf("seed %d: %v; want a good run", opts.seed, r.Why)
 	}
 	return r
 }

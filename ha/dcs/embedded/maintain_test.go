@@ -66,7 +66,7 @@ func TestPeriodicSnapshotsAreRotated(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(dir.snapshots(), "*"))
 	check(t, err)
 	if len(files) != keptSnapshots+1 || files[0] != own || files[1] != name(1) {
-		t.Fatalf("snapshots: %v", files)
+		t.Fatalf("snapshots: %v; want the newest %d and the operator's own file", files, keptSnapshots)
 	}
 	newest, err := os.ReadFile(files[keptSnapshots])
 	check(t, err)

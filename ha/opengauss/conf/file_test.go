@@ -103,7 +103,7 @@ func TestLinesAreScannedLikeTheServer(t *testing.T) {
 	for _, line := range []string{"", "  ", "# a = 1", "\t#", "\r"} {
 		f := conf.Parse("f", line)
 		for s := range f.Settings() {
-			t.Errorf("%q sets %+v", line, s)
+			t.Errorf("%q sets %+v; want no settings", line, s)
 		}
 		if f.Err() != nil {
 			t.Errorf("Parse(%q) reports %v, want no error", line, f.Err())
@@ -114,7 +114,7 @@ func TestLinesAreScannedLikeTheServer(t *testing.T) {
 		f := conf.Parse("dir/f", "x = 1\n"+line+"\ny = 2\n")
 		var se *conf.SyntaxError
 		if err := f.Err(); !errors.As(err, &se) || !errors.Is(err, conf.ErrSyntax) || se.Line != 2 || se.File != "dir/f" {
-			t.Errorf("%q: error %v", line, err)
+			t.Errorf("%q: error %v; want a SyntaxError at line 2 of dir/f", line, err)
 		}
 		if s, ok := f.Get("y"); !ok || s.Line != 3 {
 			t.Errorf("%q: the next line is lost", line)
@@ -193,7 +193,7 @@ func TestSetRejectsInvalidSettings(t *testing.T) {
 func TestUnset(t *testing.T) {
 	f := conf.Parse("f", "a = 1\nb = 2\n A = 3\n#a = 4\n")
 	if n := f.Unset("a"); n != 2 || f.String() != "#a = 1\nb = 2\n# A = 3\n#a = 4\n" {
-		t.Errorf("%d lines: %q", n, f)
+		t.Errorf("%d lines: %q; want two lines commented out", n, f)
 	}
 	if _, ok := f.Get("a"); ok || f.Unset("a") != 0 {
 		t.Error("a is still set")
@@ -229,7 +229,7 @@ func TestIncludes(t *testing.T) {
 		t.Errorf("order %q; want %v", order, want)
 	}
 	if e := c.Effective(); e["b"] != "2" || e["c"] != "1" || e["d"] != "3" || len(e) != 4 {
-		t.Errorf("effective %v", e)
+		t.Errorf("effective %v; want four settings, with b = 2, c = 1 and d = 3", e)
 	}
 	if s, ok := c.Get("B"); !ok || s.File != "/d/sub/more.conf" {
 		t.Errorf("Get(\"B\") = %+v, want the setting in /d/sub/more.conf", s)
@@ -244,7 +244,7 @@ func TestIncludes(t *testing.T) {
 	} {
 		c, err := conf.LoadFunc("/f", files(m))
 		if err == nil || c == nil {
-			t.Errorf("%s: error %v", name, err)
+			t.Errorf("%s: error %v; want an error together with a partial configuration", name, err)
 		}
 	}
 	if c, err := conf.LoadFunc("/none", files(nil)); !errors.Is(err, fs.ErrNotExist) || c != nil {

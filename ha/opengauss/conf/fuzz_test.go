@@ -98,7 +98,7 @@ func FuzzValue(f *testing.F) {
 			return
 		}
 		if back, err := p.Parse(v.String()); err != nil || back != v {
-			t.Fatalf("%s = %q: %q became %q, %v", name, text, v, back, err)
+			t.Fatalf("%s = %q: %q became %q, %v; want the same value", name, text, v, back, err)
 		}
 	})
 }

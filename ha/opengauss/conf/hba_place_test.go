@@ -45,6 +45,6 @@ func TestRemove(t *testing.T) {
 	h := conf.ParseHBA("h", "local all all trust\nhost all a 10.0.0.1/32 md5\nhost all a 10.0.0.1 255.255.255.255 trust # twice\nhost all a 10.0.0.1/32 trust\n")
 	r, _, _ := conf.ParseHBARule("host all a 10.0.0.1/32 trust")
 	if n := h.Remove(r); n != 2 || h.String() != "local all all trust\nhost all a 10.0.0.1/32 md5\n" {
-		t.Errorf("removed %d:\n%s", n, h)
+		t.Errorf("removed %d:\n%s\nwant two rules removed, and the others unchanged", n, h)
 	}
 }

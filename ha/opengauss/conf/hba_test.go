@@ -30,7 +30,7 @@ func TestHBASamples(t *testing.T) {
 		for _, r := range h.Rules() {
 			back, ok, err := conf.ParseHBARule(r.String())
 			if err != nil || !ok || !reflect.DeepEqual(back, r) {
-				t.Errorf("%s became %+v, %v", r, back, err)
+				t.Errorf("%s became %+v, %v; want the same value", r, back, err)
 			}
 			if err := h.Set(r); err != nil {
 				t.Error(err)

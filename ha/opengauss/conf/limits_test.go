@@ -56,7 +56,7 @@ func TestLimitsAreWellFormed(t *testing.T) {
 			value, _, _ = strings.Cut(p.Values, "|")
 		}
 		if err := p.Check(value); err != nil || p.Unit >= numUnits {
-			t.Errorf("%s, unit %d: %v", name, p.Unit, err)
+			t.Errorf("%s, unit %d: %v; want a known unit, and a valid minimum", name, p.Unit, err)
 		}
 	}
 }

@@ -69,7 +69,7 @@ func TestTableOfParams(t *testing.T) {
 	for p := range conf.Params() {
 		n++
 		if p.Name <= last {
-			t.Errorf("%s after %s", p.Name, last)
+			t.Errorf("%s after %s; want sorted names", p.Name, last)
 		}
 		last = p.Name
 		if err := p.Check(p.Default); err != nil {
@@ -79,7 +79,7 @@ func TestTableOfParams(t *testing.T) {
 			t.Errorf("%s: no release knows it", p.Name)
 		}
 		if got, ok := conf.ParamByName(p.Name); !ok || got != p {
-			t.Errorf("ParamByName(%s) = %+v", p.Name, got)
+			t.Errorf("ParamByName(%s) = %+v; want the listed parameter", p.Name, got)
 		}
 		if (p.Kind == conf.KindEnum) != (p.Values != "") || p.Kind == conf.KindInt && p.Min >= p.Max {
 			t.Errorf("parameter %+v has values that do not fit its kind, or an empty range", p)
@@ -89,7 +89,7 @@ func TestTableOfParams(t *testing.T) {
 			continue
 		}
 		if back, err := p.Parse(v.String()); err != nil || back != v {
-			t.Errorf("%s: %q became %q, %v", p.Name, v, back, err)
+			t.Errorf("%s: %q became %q, %v; want the same value", p.Name, v, back, err)
 		}
 	}
 	if n < 250 {
@@ -193,7 +193,7 @@ func TestKnownNamesMatchAServer(t *testing.T) {
 	}
 	names := strings.Fields(string(text))
 	if len(names) < 800 {
-		t.Fatalf("%d names", len(names))
+		t.Fatalf("%d names; want at least 800", len(names))
 	}
 	for _, name := range names {
 		if !conf.Known(name).Has(release.V700RC2) {
@@ -248,7 +248,7 @@ func TestLint(t *testing.T) {
 	for r, fatal := range map[conf.Reason]bool{conf.ReasonSyntax: true, conf.ReasonUnknown: true, conf.ReasonValue: true,
 		conf.ReasonDuplicate: false, conf.ReasonQuote: false} {
 		if r.IsFatal() != fatal {
-			t.Errorf("%s: fatal %v", r, r.IsFatal())
+			t.Errorf("%s: fatal %v; want %t", r, r.IsFatal(), fatal)
 		}
 	}
 }

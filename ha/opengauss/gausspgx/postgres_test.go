@@ -224,7 +224,7 @@ func TestPostgreSQL(t *testing.T) {
 			conn, err := pgx.ConnectConfig(t.Context(), cfg)
 			if test.failed != nil {
 				if err == nil || !test.failed(err) {
-					t.Errorf("error %v", err)
+					t.Errorf("error %v; want the error of this case", err)
 				}
 				return
 			}
@@ -275,7 +275,7 @@ func countRefused(t *testing.T, wrong string) {
 	for n := range int32(3) {
 		err := pool.Ping(t.Context())
 		if !isWrongPassword(err) || pgconn.Timeout(err) || strings.Contains(err.Error(), "timeout") {
-			t.Errorf("error %v", err)
+			t.Errorf("error %v; want a wrong password, and no timeout", err)
 		}
 		if got := dialled.Load(); got != n+1 {
 			t.Errorf("%d connections for %d tries", got, n+1)
@@ -294,11 +294,11 @@ func usePostgres(t *testing.T, conn, observer *pgx.Conn) {
 		return []any{strconv.Itoa(i)}, nil
 	}))
 	if err != nil || n != rows {
-		t.Errorf("COPY: %d, %v", n, err)
+		t.Errorf("COPY: %d, %v; want %d rows", n, err, rows)
 	}
 	var xid uint64
 	if err := conn.QueryRow(ctx, "select '4294967295'::xid").Scan(&xid); err != nil || xid != 1<<32-1 {
-		t.Errorf("xid %d, %v", xid, err)
+		t.Errorf("xid %d, %v; want 4294967295", xid, err)
 	}
 	result := conn.PgConn().Exec(ctx, "select pg_sleep(3600)")
 	for sleeping := false; !sleeping; { // a cancel request has no effect before the query starts

@@ -135,7 +135,7 @@ func TestLoginAgainstCaptures(t *testing.T) {
 			}
 			err = useConnection(t.Context(), &cfg.Config)
 			if test.failed == nil && err != nil || test.failed != nil && (err == nil || !test.failed(err)) {
-				t.Errorf("client: %v", err)
+				t.Errorf("client: %v; want the error of this case", err)
 			}
 			if err != nil && strings.Contains(err.Error(), login[1]) {
 				t.Errorf("the error has the password: %v", err)

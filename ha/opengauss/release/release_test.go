@@ -30,7 +30,7 @@ func TestParse(t *testing.T) {
 	seen := map[string]bool{}
 	for r := range release.All() {
 		if seen[r.String()] {
-			t.Errorf("%s twice", r)
+			t.Errorf("%s twice; want each release once", r)
 		}
 		seen[r.String()] = true
 		for _, text := range []string{r.String(), " " + r.String() + "\n", "(openGauss " + r.String() + " build 12345678) compiled at",
@@ -76,7 +76,7 @@ func TestNewerThanTheTables(t *testing.T) {
 		}
 		for c := release.Capability(0); c.Releases() != 0; c++ {
 			if r.Can(c) != want.Can(c) {
-				t.Errorf("%s: %s is %v", r, c, r.Can(c))
+				t.Errorf("%s: %s is %v; want the capability of the release that it resembles", r, c, r.Can(c))
 			}
 		}
 		if release.Of(r) != release.Of(want) || !release.Of(want).Has(r) {

@@ -112,7 +112,7 @@ func TestEveryRouteIsGuarded(t *testing.T) {
 			line := example(r.pattern)
 			expect := func(what string, w *httptest.ResponseRecorder, statuses ...int) {
 				if w.Code != statuses[0] && w.Code != statuses[len(statuses)-1] {
-					b.Errorf("%s %s: status %d: %s", line, what, w.Code, w.Body)
+					b.Errorf("%s %s: status %d: %s; want %d or %d", line, what, w.Code, w.Body, statuses[0], statuses[len(statuses)-1])
 				}
 			}
 			expect("without a token", b.send(line, ""), http.StatusUnauthorized)
@@ -138,7 +138,7 @@ func TestEveryRouteIsGuarded(t *testing.T) {
 		}
 		for _, open := range []string{"/", "/health", "/api/lb-check", "/api/leader-check"} {
 			if w := b.send("GET "+open, ""); w.Code != http.StatusOK || strings.Contains(w.Body.String(), "shop") {
-				b.Errorf("%s: status %d", open, w.Code)
+				b.Errorf("%s: status %d; want 200, without a cluster's name", open, w.Code)
 			}
 		}
 	})

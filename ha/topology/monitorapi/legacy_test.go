@@ -51,7 +51,7 @@ func (b *bed) legacy(line string, want ...string) {
 	w := b.send(line, "", "Authorization", basicAuth(), "User-Agent", "curl/8.5.0")
 	var v any
 	if err := json.Unmarshal(w.Body.Bytes(), &v); err != nil || (w.Code == http.StatusOK) == (pick(v, "Code") == "ERROR") {
-		b.Fatalf("%s: status %d, %v: %s", line, w.Code, err, w.Body)
+		b.Fatalf("%s: status %d, %v: %s; want JSON whose Code agrees with the status", line, w.Code, err, w.Body)
 	}
 	for i := 0; i < len(want); i += 2 {
 		if got := pick(v, want[i]); got != want[i+1] {

@@ -74,20 +74,20 @@ func TestStatusOfOtherReleasesIsParsed(t *testing.T) {
 		r := captured(t, "mysql-"+version, "primary")
 		primary, replica := r.mustMember(t), captured(t, "mysql-"+version, "replica1").mustMember(t)
 		if primary.Version != version || primary.Role != topology.Primary || !primary.Writable || replica.Writable {
-			t.Errorf("%s: primary %+v", version, primary)
+			t.Errorf("%s: primary %+v; want a writable primary of version %v, and a read-only replica", version, primary, version)
 		}
 		if s := primary.Sync; s.Required != 1 || s.Connected != 2 || s.FellBack || s.Gaps[0] != "rpl_semi_sync_"+timeout+" = 10000" {
 			t.Errorf("%s: semi-sync = %+v, want 1 required, 2 connected, no fallback, and %s as the first gap", version, s, timeout)
 		}
 		// The second replica has no report_host.
 		if d := primary.Downstreams; len(d) != 2 || d[0].ID != replica.ID || !strings.HasPrefix(fmt.Sprint(d[1].Addresses), "[127.0.0.1:") {
-			t.Errorf("%s: downstreams %+v", version, d)
+			t.Errorf("%s: downstreams %+v; want two, with the replica first", version, d)
 		}
 		if !replica.Replicating() || !replica.Binlog.UsesGTID || replica.Received.Compare(primary.Received) != topology.Equal {
-			t.Errorf("%s: replica %+v", version, replica)
+			t.Errorf("%s: replica %+v; want a replica that uses GTIDs and has caught up", version, replica)
 		}
 		if u := replica.Upstream; u.ID != primary.ID || u.Address != "127.0.0.1:"+r.variables["port"] {
-			t.Errorf("%s: upstream %+v", version, u)
+			t.Errorf("%s: upstream %+v; want the primary's ID and address", version, u)
 		}
 	}
 }
@@ -99,7 +99,7 @@ func TestGaleraIsRecognized(t *testing.T) {
 		t.Fatalf("group %+v", m.Group)
 	}
 	if New(Config{}).Supports(topology.OpFence, m) || !m.Writable || len(m.Peers) > 0 {
-		t.Errorf("member %+v", m)
+		t.Errorf("member %+v; want a writable member without peers, which cannot be fenced", m)
 	}
 	r.variables["port"], r.variables["wsrep_cluster_address"] = "3306", "gcomm://a,b:4567,[fd00::1]?pc.wait_prim=no"
 	r.status["wsrep_cluster_size"], r.status["wsrep_cluster_status"] = "3", "non-Primary"

@@ -243,11 +243,11 @@ func TestRealDCFGroup(t *testing.T) {
 		testkit.Must(l.t, err)
 		missing := s.Member(l.address(name)).MissingRights
 		if len(s.Children(leader.Address)) != 2 || !slices.Equal(missing, []string{`GRANT gs_role_replication TO "viewer"`}) {
-			t.Errorf("from %s: %+v", name, s.Members)
+			t.Errorf("from %s: %+v; want two followers, and the grant of gs_role_replication as the only missing right", name, s.Members)
 		}
 	}
 	if g := leader.Group; g == nil || g.Kind != topology.DCF || g.Size != 3 {
-		t.Errorf("group: %+v", g)
+		t.Errorf("group: %+v; want a DCF group of three", g)
 	}
 	if err := l.driver.Fence(l.ctx(), leader); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("fencing a group member: %v; want ErrUnsupported", err)

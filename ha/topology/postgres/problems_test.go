@@ -152,7 +152,7 @@ func TestAccessProblemsAreReported(t *testing.T) {
 	for _, s := range []*pgtest.Server{p, s1} {
 		l.discover(s)
 		if evidence := l.expect("missing-rights " + s.Name)[0].Evidence; !strings.Contains(evidence, `GRANT pg_monitor TO "viewer"`) {
-			t.Errorf("evidence: %s", evidence)
+			t.Errorf("evidence: %s; want the grant of pg_monitor", evidence)
 		}
 	}
 	p.SQL("GRANT pg_monitor TO viewer")
@@ -192,7 +192,7 @@ func TestAccessProblemsAreReported(t *testing.T) {
 	discover(&topology.Collector{}, alias, s1.Address)
 	l.expect()
 	if m := l.member(p); len(l.snapshot.Members) != 2 || m.Address != p.Address || len(m.Aliases) != 1 {
-		t.Errorf("members: %+v", l.snapshot.Members)
+		t.Errorf("members: %+v; want two, and one alias of the primary", l.snapshot.Members)
 	}
 }
 

@@ -24,7 +24,7 @@ func TestHooksGetTextAsVariables(t *testing.T) {
 		t.Errorf("the first hook's error: %v", err)
 	}
 	if got, err := os.ReadFile(out); err != nil || string(got) != "s0|s1:1|DeadMaster|s1:1,s2:1|a__b_c_|$(false) 'x'||" {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("got %q, %v; want the placeholders replaced, and nothing run by the shell", got, err)
 	}
 }
 

@@ -75,11 +75,11 @@ func FuzzNamesStayText(f *testing.F) {
 		s, harmless := sample(name), sample("a")
 		text := draw(t, render.Text, s)
 		if strings.Count(text, "\n") != strings.Count(draw(t, render.Text, harmless), "\n") || strings.ContainsAny(text, "\x00\x1b\r\u202e") {
-			t.Errorf("text: %q", text)
+			t.Errorf("text: %q; want the same number of lines, and no control character", text)
 		}
 		for line := range strings.Lines(draw(t, render.Mermaid, s)) {
 			if !mermaidLine.MatchString(line) {
-				t.Errorf("Mermaid: %q", line)
+				t.Errorf("Mermaid: %q; want a line of the expected grammar", line)
 			}
 		}
 		if got, want := elements(t, draw(t, render.SVG, s)), elements(t, draw(t, render.SVG, harmless)); got != want {

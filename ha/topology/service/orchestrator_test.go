@@ -38,7 +38,7 @@ func TestOrchestratorFileIsConverted(t *testing.T) {
 	}
 	warnings := errors.Join(c.Warnings()...).Error()
 	if !strings.Contains(warnings, "do not concern recovery: BackendDBPassword\n") || strings.Contains(warnings, "backend-secret") {
-		t.Errorf("warnings:\n%s", warnings)
+		t.Errorf("warnings:\n%s\nwant the key BackendDBPassword, but not its value", warnings)
 	}
 }
 

@@ -207,7 +207,7 @@ func TestReadsAreAligned(t *testing.T) {
 					from := min(offset, int64(len(content)))
 					want := content[from:min(from+n, int64(len(content)))]
 					if err != nil || r.Failed || !bytes.Equal(buf[:r.N], want) {
-						t.Fatalf("%s: %d at %d: %+v %v", name, n, offset, r, err)
+						t.Fatalf("%s: %d at %d: %+v %v; want the bytes that were written", name, n, offset, r, err)
 					}
 				}
 			}
@@ -242,7 +242,7 @@ func TestLongDirectories(t *testing.T) {
 		for _, n := range []int{0, 1, 5, 9, 100} {
 			r, err := caller.Call(t.Context(), dsscall.Call{Op: dsscall.OpReadDir, A: strings.Repeat("x", n)})
 			if err != nil || !bytes.Equal(r.Data, bytes.Repeat([]byte("ab"), n*1000)) {
-				t.Errorf("%s: %d: %d bytes, %v", name, n, len(r.Data), err)
+				t.Errorf("%s: %d: %d bytes, %v; want the bytes that were written", name, n, len(r.Data), err)
 			}
 		}
 	}

@@ -69,7 +69,7 @@ func TestErrorsBelongToTheirCall(t *testing.T) {
 		buf := append([]byte(`[{"stream_id":1,"node_id":1,"priority":1}]`), make([]byte, 100)...)
 		r = l.Do(libdcf.Call{Op: op, Stream: 1, Node: 1, X: 1, Y: 1 << 20, Buf: buf})
 		if r.Code == 201 || strings.Contains(r.Text, "NOSUCH") {
-			t.Errorf("call %d: %+v", op, r)
+			t.Errorf("call %d: %+v; want no error of another call", op, r)
 		}
 		if query := op == libdcf.OpStreamInfo; r.Ret == 0 && op != libdcf.OpClusterInfo && op != libdcf.OpStatistics && op != libdcf.OpConnected &&
 			op != libdcf.OpPriority || query && r.Code != 801 {

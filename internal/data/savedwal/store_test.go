@@ -77,10 +77,10 @@ func TestSizeLimitKeepsTheBeginningAndCountsAll(t *testing.T) {
 	saved := preserve(t, s, tail(t, 4))
 	files, _ := filepath.Glob(filepath.Join(saved.Path, "0*"))
 	if saved.Commits != 4 || !strings.Contains(saved.Problem, "only 2 of 5 segments") || len(files) != 2 || !strings.HasSuffix(files[0], "02") {
-		t.Errorf("%+v with %v", saved, files)
+		t.Errorf("%+v with %v; want four commits, two files, and a note that only 2 of 5 segments were saved", saved, files)
 	}
 	if fields := logs.All()[0].ContextMap(); fields["committedTransactions"] != "4" || fields["path"] != saved.Path {
-		t.Errorf("logged %v", fields)
+		t.Errorf("logged %v; want four committed transactions and the path", fields)
 	}
 }
 

@@ -270,7 +270,7 @@ func TestNoFalseReportBesideAWorkload(t *testing.T) {
 				commits.Add(1)
 			}
 			if ctx.Err() == nil {
-				t.Errorf("client %d: %v", client, err)
+				t.Errorf("client %d: %v; want no error before the end", client, err)
 			}
 		})
 	}

@@ -36,7 +36,7 @@ func TestWatchCancelsOnlyHungWork(t *testing.T) {
 			}
 		}
 		if seen.Files != 16 || seen.Bytes < 15000 { // includes the directory itself
-			t.Errorf("reported %+v", seen)
+			t.Errorf("reported %+v; want 16 files and at least 15000 bytes", seen)
 		}
 		hangs := time.Now()
 		<-ctx.Done()

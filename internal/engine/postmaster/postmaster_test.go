@@ -66,7 +66,7 @@ func TestClaim(t *testing.T) {
 		t.Fatalf("Take = %q, %v; want an ID", id, err)
 	}
 	if again, err := a.Take(t.Context(), path, atomicfile.Owner{}); err != nil || again != id {
-		t.Errorf("again %q, %v", again, err)
+		t.Errorf("again %q, %v; want %q", again, err, id)
 	}
 	if _, err := b.Take(t.Context(), path, atomicfile.Owner{}); !errors.Is(err, postmaster.ErrHeld) {
 		t.Errorf("second: %v; want ErrHeld", err)

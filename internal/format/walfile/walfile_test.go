@@ -108,7 +108,7 @@ func TestMissingAndRecycledSegments(t *testing.T) {
 	}
 	log := open(t, dir, walfile.PostgreSQL)
 	if got, _ := log.Scan(t.Context(), from); got != (walfile.Summary{End: end, Commits: 1, FirstCommit: end, Gap: from}) || len(log.Segments) != 1 {
-		t.Errorf("%+v in %+v", got, log.Segments)
+		t.Errorf("%+v in %+v; want one commit after a gap, in one segment", got, log.Segments)
 	}
 }
 
@@ -150,10 +150,10 @@ func FuzzScan(f *testing.F) {
 		log := open(t, dir, format)
 		sum, err := log.Scan(t.Context(), wal.LSN(from))
 		if err != nil || sum.Commits*24 > len(segment) || sum.FirstCommit > sum.End || (sum.End != 0 && sum.End <= wal.LSN(from)) {
-			t.Fatalf("scan: %+v, %v", sum, err)
+			t.Fatalf("scan: %+v, %v; want a summary that is consistent with the input", sum, err)
 		}
 		if end, _, err := log.Reach(t.Context(), wal.LSN(from), wal.LSN(to)); err != nil || end < wal.LSN(from) {
-			t.Fatalf("reach: %v, %v", end, err)
+			t.Fatalf("reach: %v, %v; want a position at or after the start", end, err)
 		}
 	})
 }

@@ -91,7 +91,7 @@ func TestOwn(t *testing.T) {
 	shared := map[string]string{"a": "1", "b": "1"}
 	all := problem.Own([]string{"x", "y"}, shared, func(m string, s map[string]string) { s["b"] = m })
 	if len(all) != 2 || all[0]["a"] != "1" || all[0]["b"] != "x" || all[1]["b"] != "y" || shared["b"] != "1" {
-		t.Errorf("%v of %v", all, shared)
+		t.Errorf("%v of %v; want two merged maps, and the shared one unchanged", all, shared)
 	}
 	if all := problem.Own([]string{"x"}, nil, func(m string, s map[string]string) { s["b"] = m }); all[0]["b"] != "x" {
 		t.Errorf("Own without shared settings = %v, want b = x", all)

@@ -20,7 +20,7 @@ func TestEachRowFindsItself(t *testing.T) {
 	for _, r := range rows() {
 		found := Search(r.About)
 		if len(found) == 0 || found[0].Code != r.Code || found[0].About != r.About {
-			t.Errorf("%s: found %v", r.About, found)
+			t.Errorf("%s: found %v; want the advice %v first", r.About, found, r.Code)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func TestLookup(t *testing.T) {
 			began := time.Now()
 			got, err := c.Lookup(t.Context(), "db1")
 			if strings.Join(got, "") != step.want || (err == nil) != (step.want != "") {
-				t.Errorf("%+v: Lookup = %v, %v", step, got, err)
+				t.Errorf("%+v: Lookup = %v, %v; want %q, or an error for none", step, got, err, step.want)
 			}
 			if got := c.Fallback(t.Context(), "db1"); strings.Join(got, "") != step.fallback || time.Since(began) != step.wait {
 				t.Errorf("%+v: Fallback = %v after %v", step, got, time.Since(began))

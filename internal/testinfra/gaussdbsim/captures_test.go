@@ -107,7 +107,7 @@ func TestCapturesOfInitdb(t *testing.T) {
 		}
 		out := run(t, "gs_initdb", strings.Split(strings.ReplaceAll(c.line, "DIR", dir), "|")...)
 		if out.exit != c.exit {
-			t.Errorf("%s: exit %d", c.file, out.exit)
+			t.Errorf("%s: exit %d; want %d", c.file, out.exit, c.exit)
 		}
 		want := maskReal(server.ReplaceAllStringFunc(string(b), func(s string) string {
 			if strings.HasPrefix(s, "...") {

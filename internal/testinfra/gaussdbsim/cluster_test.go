@@ -109,7 +109,7 @@ func mustRun(t testing.TB, name string, args ...string) output {
 	t.Helper()
 	out := run(t, name, args...)
 	if out.exit != 0 {
-		t.Fatalf("%s %v: exit %d\n%s%s", name, args, out.exit, out.text, out.err)
+		t.Fatalf("%s %v: exit %d\n%s%s\nwant exit status 0", name, args, out.exit, out.text, out.err)
 	}
 	return out
 }

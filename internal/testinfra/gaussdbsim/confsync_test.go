@@ -92,7 +92,7 @@ func TestConfigurationSync(t *testing.T) {
 			}
 			for _, line := range []string{fmt.Sprintf("port = %d\n", b.port), "'nobody'", "sync_config_strategy = " + c.standby, "localport=" + fmt.Sprint(b.port+1)} {
 				if !strings.Contains(b.conf(), line) {
-					t.Errorf("%s: lost %q:\n%s", b.name, line, b.conf())
+					t.Errorf("%s: lost %q:\n%s\nwant the line kept", b.name, line, b.conf())
 				}
 			}
 			if got := b.show("synchronous_standby_names"); got != "nobody" {

@@ -93,7 +93,7 @@ func TestDCFMajority(t *testing.T) {
 	}
 	q := first.query()
 	if !q.DCF || q.Paxos == nil || q.Paxos.Info == nil || q.Paxos.Info.Role != dcf.RoleLeader || len(q.Paxos.Info.Nodes) != 3 {
-		t.Errorf("leader: %+v", q)
+		t.Errorf("leader: %+v; want the leader of a group of three", q)
 	}
 	if out := without(nodes, first)[0].ctl("failover"); out.exit != 1 || !strings.Contains(out.text, "not supported in dcf mode") {
 		t.Errorf("failover: exit %d\n%s", out.exit, out.text)
@@ -147,7 +147,7 @@ func TestDCFMinority(t *testing.T) {
 		t.Errorf("setrunmode: %s; want the text \"Set run mode success!\"", out.text)
 	}
 	if got := leader(nodes[:]); got != first {
-		t.Fatalf("%s leads", got.name)
+		t.Fatalf("%s leads; want the first leader", got.name)
 	}
 	info := first.query().Paxos.Info
 	if info.RunMode != dcf.RunMinority || info.Term < term+1000 {

@@ -155,7 +155,7 @@ func TestQueryOfAFrozenPrimaryReadsTheStateFile(t *testing.T) {
 	}
 	b.eventually("disconnected", func() bool { return b.query().HA.State == opengauss.StateNeedRepair })
 	if q := a.query(); q.IsLive() || q.HA.Role != ha.RolePrimary || q.HA.State != opengauss.StateNormal {
-		t.Errorf("frozen: %+v", q)
+		t.Errorf("frozen: %+v; want a stale report of a normal primary", q)
 	}
 	if err := syscall.Kill(a.pid(), syscall.SIGCONT); err != nil {
 		t.Fatal(err)

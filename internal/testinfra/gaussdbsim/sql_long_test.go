@@ -79,7 +79,7 @@ func TestConnectionPoolRunsQueries(t *testing.T) {
 	}
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[row])
 	if err != nil || len(all) != 160 || !slices.IsSortedFunc(all, func(a, b row) int { return a.ID - b.ID }) || time.Since(all[0].At) > time.Hour {
-		t.Errorf("%d rows, %v", len(all), err)
+		t.Errorf("%d rows, %v; want 160 recent rows in order", len(all), err)
 	}
 }
 

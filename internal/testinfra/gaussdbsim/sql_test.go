@@ -54,7 +54,7 @@ func TestLogin(t *testing.T) {
 	} else {
 		var down *gausspgx.DowngradeError
 		if !errors.As(err, &down) {
-			t.Errorf("md5: %v", err)
+			t.Errorf("md5: %v; want a DowngradeError", err)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func TestGaps(t *testing.T) {
 	}
 	h := g.Histogram()
 	if h.Longest != 1495*ms || h.Counts[0] != 2 || h.Counts[1] != 1 || h.Counts[5] != 1 {
-		t.Errorf("histogram %+v", h)
+		t.Errorf("histogram %+v; want a longest gap of 1.495s, and counts of 2, 1 and 1", h)
 	}
 	if len(h.Edges())+1 != len(h.Counts) {
 		t.Errorf("%d edges for %d classes", len(h.Edges()), len(h.Counts))

@@ -22,7 +22,7 @@ func FuzzConf(f *testing.F) {
 			}
 			again, err := pgconf.Parse(text)
 			if err != nil || !reflect.DeepEqual(again, settings) {
-				t.Errorf("%q: %q, then %q, %v", text, settings, again, err)
+				t.Errorf("%q: %q, then %q, %v; want the same value", text, settings, again, err)
 			}
 		}
 		quoted, err := pgconf.Quote(value)
@@ -51,7 +51,7 @@ func FuzzSyncNames(f *testing.F) {
 		}
 		again, err := pgconf.ParseSync(out)
 		if err != nil || !again.Equal(set) {
-			t.Errorf("%q: %+v, then %+v, %v", out, set, again, err)
+			t.Errorf("%q: %+v, then %+v, %v; want the same value", out, set, again, err)
 		}
 	})
 }

@@ -93,7 +93,7 @@ func TestConfEdits(t *testing.T) {
 	}
 	once := pgconf.WithBlock("local all all trust\n", []string{"a", "b"})
 	if !strings.HasPrefix(once, "# BEGIN gausskit") || !strings.HasSuffix(once, "# END gausskit\nlocal all all trust\n") || pgconf.WithBlock(once, []string{"a", "b"}) != once {
-		t.Errorf("block: %q", once)
+		t.Errorf("block: %q; want one block before the user's rule, which a second call does not change", once)
 	}
 	if twice := pgconf.WithBlock(once, []string{"c"}); strings.Contains(twice, "\na\n") || !strings.Contains(twice, "\nc\n") {
 		t.Errorf("replaced block: %q", twice)
@@ -130,7 +130,7 @@ func TestPassFile(t *testing.T) {
 	line := "*:*:*:u:" + pgconf.EscapePass(`a:b\`) + "\n"
 	again := pgconf.WithPassLine(text, "u", line)
 	if p, _ := pgconf.PassFileEntry(again, "u"); p != `a:b\` || strings.Contains(again, "old") || !strings.Contains(again, "host:*:*:u:no") {
-		t.Errorf("rewritten: %q", again)
+		t.Errorf("rewritten: %q; want the new password with its escapes, and the other entry unchanged", again)
 	}
 }
 

@@ -23,7 +23,7 @@ func FuzzPidFile(f *testing.F) {
 		}
 		again, err := pgdata.ParsePidFile(fmt.Sprintf("%d\n%s\n%d\n%d\n%s\n%s\n\n%s\n", p.PID, p.DataDir, p.Start, p.Port, p.Socket, map[bool]string{true: "*"}[p.Listens], p.Status))
 		if err != nil || again != p {
-			t.Errorf("%+v, then %+v, %v", p, again, err)
+			t.Errorf("%+v, then %+v, %v; want the same value", p, again, err)
 		}
 	})
 }
@@ -53,7 +53,7 @@ func FuzzHistory(f *testing.F) {
 			fmt.Fprintf(&b, "%d\t%v\treason\n", br.TLI, br.End)
 		}
 		if again, err := pgformat.ParseHistory(b.String()); err != nil || !reflect.DeepEqual(again, branches) {
-			t.Errorf("%v, then %v, %v", branches, again, err)
+			t.Errorf("%v, then %v, %v; want the same value", branches, again, err)
 		}
 	})
 }

@@ -77,7 +77,7 @@ func TestParseControl(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got != want[filepath.Base(file)] {
-				t.Errorf("got %+v", got)
+				t.Errorf("got %+v; want the recorded values of this file", got)
 			}
 			for _, line := range []string{"Database system identifier", "Bytes per WAL segment", "Latest checkpoint location"} {
 				if _, err := pgdata.ParseControl(strings.ReplaceAll(string(text), line, "Something else")); err == nil || !strings.Contains(err.Error(), line) {

@@ -29,7 +29,7 @@ func FuzzSync(f *testing.F) {
 			return
 		}
 		if after := PromotedSync(topology.Member{Name: "a"}, topology.Promotion{Sync: sync}); ParseSync(after).Required != sync.Required {
-			t.Errorf("%q becomes %q", text, after)
+			t.Errorf("%q becomes %q; want the same number of required standbys", text, after)
 		}
 	})
 }

@@ -43,7 +43,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, query string) {
 		stmts, err := sql.Parse(query)
 		if (err == nil) != (len(stmts) > 0) {
-			t.Errorf("%d statements, %v", len(stmts), err)
+			t.Errorf("%d statements, %v; want either statements or an error", len(stmts), err)
 		}
 	})
 }
