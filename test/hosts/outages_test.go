@@ -176,13 +176,17 @@ func (l *lab) startMembers(oldNew ...string) {
 
 func (l *lab) writeMembers(oldNew ...string) {
 	for _, h := range l.Hosts {
-		edits := slices.Clone(oldNew)
-		if l.IsOpenGauss() {
-			edits = append(edits, "server: {", "engine: opengauss\nserver: {programs: "+os.Getenv("GAUSSHOME")+", ",
-				"all all samenet scram-sha-256", "orders app 10.77.0.254/32 sha256", "replication: {", "replication: {peers: "+fixture.Peers(l.Others(h))+", ")
-		}
-		l.write(h, l.memberFile(), edits...)
+		l.write(h, l.memberFile(), slices.Concat(oldNew, l.engineEdits(l.Others(h)))...)
 	}
+}
+
+// engineEdits returns the replacements that adapt the member file to the lab's engine.
+func (l *lab) engineEdits(peers []*host) (oldNew []string) {
+	if !l.IsOpenGauss() {
+		return nil
+	}
+	return []string{"server: {", "engine: opengauss\nserver: {programs: " + os.Getenv("GAUSSHOME") + ", ",
+		"all all samenet scram-sha-256", "orders app 10.77.0.254/32 sha256", "replication: {", "replication: {peers: " + fixture.Peers(peers) + ", "}
 }
 
 // measure repeats each event, and logs the longest gap between acknowledged writes of each application.

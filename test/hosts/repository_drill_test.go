@@ -9,33 +9,67 @@ import (
 	"cmp"
 	"flag"
 	"math/rand/v2"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
-var backupEvents = flag.Int("backup-events", 6, "number of events in TestRepositoryDrill") // read-only
+var (
+	backupEvents = flag.Int("backup-events", 6, "number of events in TestRepositoryDrill")                       // read-only
+	keepFiles    = flag.Bool("keep-files", false, "a failed TestRepositoryDrill keeps its logs and disk images") // read-only
+)
 
-// repositoryDrill lets shares come and go, clocks jump and members fail over. Whenever "status --check" passes, a restore
-// from the repository alone must reach the recovery point that it has stated.
+// repositoryDrill lets shares come and go, clocks jump, and hosts lose their power with the data that they have not synced, while
+// an application uses two-phase commits. Whenever "status --check" passes, a restore from the repository alone must reach the
+// recovery point that it has stated. A restore to a time must end with exactly the row before that time.
 type repositoryDrill struct {
 	*shareLab
-	random   *rand.Rand
-	restores int
+	random    *rand.Rand
+	shareDisk *fixture.Disk
+	client    *testbed.TwoPhaseClient
+	pending   *drillRestore // runs on the spare host during the next events
+
+	restores, toATime, powerLosses, blackouts int
+}
+
+// drillRestore is what a restore must yield.
+type drillRestore struct {
+	repository string
+	upTo       time.Time
+	lastRow    int64 // 0 for a restore to the end of the archive
 }
 
 func TestRepositoryDrill(t *testing.T) {
-	s := newShareLab(t, 3, `retention: 7d, full: "@every 3m", incremental: "@every 40s", verify: off`)
-	if s == nil {
-		return
-	}
-	chosen := cmp.Or(*seed, rand.Uint64())
-	t.Logf("repeat these events with -seed %d", chosen)
-	d := &repositoryDrill{shareLab: s, random: rand.New(rand.NewPCG(chosen, 0))}
+	create := func(t *testing.T, e fixture.Engine) *shareLab { return newShareHosts(t, 3, e) }
+	fixture.EachEngine(t, create, func(s *shareLab) {
+		chosen := cmp.Or(*seed, rand.Uint64())
+		s.Logf("repeat these events with -seed %d", chosen)
+		d := &repositoryDrill{shareLab: s, random: rand.New(rand.NewPCG(chosen, 0))}
+		d.start()
+		d.play()
+	})
+}
+
+func (d *repositoryDrill) start() {
+	d.KeepFiles = *keepFiles
+	d.AddDisks()
+	d.shareDisk = d.NewDisk(d.Path(fileServer))
+	d.startMembers(`retention: 7d, full: "@every 3m", incremental: "@every 40s", verify: off`)
+	d.CreateTables()
+	d.conn = d.connTo(d.Hosts...)
+	d.Table(d.conn, table)
+	d.client = testbed.NewTwoPhaseClient(d.conn, table, d.Now)
+	d.app = d.StartWriter("the application", d.client, 50*time.Millisecond, 4*time.Second)
 	d.awaitPoint("the creation of the table", time.Now())
+}
+
+func (d *repositoryDrill) play() {
 	first := d.backups()[0].Label
 	events := []func(*host){d.loseShare, d.jumpClock, d.failOver}
 	for i := range *backupEvents {
@@ -57,11 +91,13 @@ func TestRepositoryDrill(t *testing.T) {
 			d.heal()
 		}
 	}
+	d.finishRestore()
 	d.app.CheckRows("the drill")
 	if backups := d.backups(); backups[0].Label != first {
-		t.Errorf("the oldest backup is %s, want %s, which is within the retention period", backups[0].Label, first)
+		d.Errorf("the oldest backup is %s, want %s, which is within the retention period", backups[0].Label, first)
 	}
-	t.Logf("%d events, %d restores", *backupEvents, d.restores)
+	d.Logf("%d events, with %d power losses of the primary and %d of everything; %d restores, %d of them to a time",
+		*backupEvents, d.powerLosses, d.blackouts, d.restores, d.toATime)
 }
 
 func (d *repositoryDrill) loseShare(h *host) {
@@ -82,16 +118,34 @@ func (d *repositoryDrill) jumpClock(h *host) {
 }
 
 func (d *repositoryDrill) failOver(*host) {
-	planned, primary := d.random.IntN(3) == 0, d.awaitFullRedundancy()
-	if planned {
+	switch kind, primary := d.random.IntN(6), d.awaitFullRedundancy(); kind {
+	case 0, 1:
 		out, _ := fixture.Result(d.Command(primary, "switchover", "--yes")) // it may be refused
 		d.Note("switchover from %s\n%s", primary, out)
-		return
+	case 2:
+		d.blackOut()
+	default:
+		d.Note("%s loses its power", primary)
+		d.powerLosses++
+		d.PowerOff(primary)
+		d.app.AwaitCommit()
+		d.Boot(primary)
 	}
-	d.Note("%s loses its power", primary)
-	d.PowerOff(primary)
+}
+
+// blackOut cuts the power of all hosts and of the file server. The last recovery point must survive that.
+func (d *repositoryDrill) blackOut() {
+	d.finishRestore()
+	point, passes := d.check()
+	d.Note("all hosts and the file server lose their power")
+	d.blackouts++
+	d.PowerOff(d.Hosts...)
+	d.shareDisk.LosePower()
+	if passes {
+		d.judge(point)
+	}
+	d.Boot(d.Hosts...)
 	d.app.AwaitCommit()
-	d.Boot(primary)
 }
 
 func (d *repositoryDrill) heal() {
@@ -129,6 +183,48 @@ func (d *repositoryDrill) judge(point time.Time) {
 		d.Fatalf("the check passes with the recovery point %v, which is %v old\n%s", point, age, d.Explain())
 	}
 	d.Note("the check passes, and the recovery point is %v old", age.Round(time.Millisecond))
+	d.finishRestore()
 	d.restores++
-	d.wantRestored(frozen, "", point)
+	d.pending = &drillRestore{repository: frozen, upTo: point}
+	d.prepareSpare(frozen, "")
+	if target, row := d.chooseTarget(point); row != 0 {
+		d.toATime++
+		d.pending.upTo, d.pending.lastRow = target, row
+		d.prepareSpare(frozen, ", time: '"+target.UTC().Format(time.RFC3339Nano)+"'")
+	}
+	d.Boot(d.spare)
+}
+
+// chooseTarget returns a time just after one of the last rows before a recovery point, and that row. For every other restore it
+// returns 0, and also if a commit since the last backup has a wrong date, at which a replay can stop.
+func (d *repositoryDrill) chooseTarget(point time.Time) (target time.Time, row int64) {
+	acks := slices.DeleteFunc(slices.Clone(d.app.Ledger.Snapshot()), func(ack testbed.Ack) bool { return !d.timeOf(ack).Before(point) })
+	back := 2 + d.restores/2%4 // the next commit is of each kind in turn
+	if d.restores%2 == 0 || len(acks) < back {
+		return target, 0
+	}
+	ack := acks[len(acks)-back]
+	target = d.timeOf(ack).Add(time.Millisecond).Truncate(time.Microsecond)
+	between := slices.DeleteFunc(d.backupsOf(d.spare), func(b member.StoredBackup) bool {
+		return b.Abandoned || b.Finished.Before(d.client.Misdated()) || b.Finished.After(target)
+	})
+	if len(between) < 2 { // the first may have begun earlier
+		return target, 0
+	}
+	return target, ack.N
+}
+
+func (d *repositoryDrill) finishRestore() {
+	d.Helper()
+	want := d.pending
+	if want == nil {
+		return
+	}
+	d.pending = nil
+	if last := d.awaitRestored(want.upTo); want.lastRow != 0 && last != want.lastRow {
+		d.Fatalf("the restore to %v ends with row %d, want %d", want.upTo, last, want.lastRow)
+	}
+	d.CheckTablesOn(d.spare)
+	d.PowerOff(d.spare)
+	d.Must(os.RemoveAll(want.repository))
 }

@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/testinfra/fakeclock"
@@ -33,50 +35,61 @@ type shareLab struct {
 	share, mountPoint string
 	serverKeys        []string
 	clocks            map[*host]*fakeclock.Clock
-	namespaces        map[*host]string // the ID of a process in each
+	namespaces        map[*host]*fixture.Process // see namespace
 	mounted           map[*host]bool
+	copies            int // calls of freeze
 }
 
-const archiveTimeout = 6 * time.Second
+const (
+	archiveTimeout = 6 * time.Second
+	fileServer     = "files" // the lab's directory with the share and its copies
+)
 
 var promisedLag = flag.Duration("promised-lag", 0, "the age of the recovery point that a -program before 0.6.0 promises, such as 20s, since it states none") // read-only
 
 // newShareLab starts a cluster and its application, and waits for the first backup. Like newLab, it may return nil.
 func newShareLab(t *testing.T, members int, repositoryKeys string, serverKeys ...string) *shareLab {
-	bin := fixture.Postgres(t)
-	fixture.Programs(t, "pgbackrest", "unshare")
-	network := fixture.NewNetwork(t, members+1)
-	if network == nil {
+	s := newShareHosts(t, members, fixture.PostgreSQL)
+	if s == nil {
 		return nil
 	}
-	t.Setenv("PATH", os.Getenv("PATH")+":"+bin.Dir)
-	network.Backoff, network.Pause = 500*time.Millisecond, 300*time.Millisecond
-	s := &shareLab{lab: &lab{Lab: network, system: gausskit{}}, share: network.Path("share"), mountPoint: network.Path("mnt"), serverKeys: serverKeys,
-		clocks: map[*host]*fakeclock.Clock{}, namespaces: map[*host]string{}, mounted: map[*host]bool{}}
-	s.Build(*prebuilt)
-	s.Explain = func() string { out, _ := s.Gausskit(s.Hosts[0], "status"); return out }
-	s.WriteFile(s.Path("replication-password"), "3q2+7wAAdGhlIHNlY3JldCBvZiBhbGw9\n", 0o600)
-	s.WriteFile(s.Path("app-password"), appPassword+"\n", 0o600)
-	s.MustRun(exec.CommandContext(s.Context(), "install", "-d", "-o", "postgres", s.share, s.mountPoint))
+	s.serverKeys = serverKeys
+	s.startMembers(repositoryKeys)
+	s.startWriter(s.Hosts...)
+	return s
+}
+
+// newShareHosts returns a lab on which nothing runs yet. Like newLab, it may return nil.
+func newShareHosts(t *testing.T, members int, e fixture.Engine) *shareLab {
+	fixture.Programs(t, "unshare")
+	if e == fixture.PostgreSQL {
+		fixture.Programs(t, "pgbackrest")
+	}
+	l := newLabOf(t, members+1)
+	if l == nil {
+		return nil
+	}
+	l.Use(e)
+	l.Backoff, l.Pause = 500*time.Millisecond, 300*time.Millisecond
+	s := &shareLab{lab: l, share: l.Path(fileServer + "/share"), mountPoint: l.Path("mnt"),
+		clocks: map[*host]*fakeclock.Clock{}, namespaces: map[*host]*fixture.Process{}, mounted: map[*host]bool{}}
+	s.MustRun(exec.CommandContext(s.Context(), "install", "-d", "-o", e.User(), s.share, s.mountPoint))
 	for _, h := range s.Hosts {
-		s.clocks[h] = fakeclock.New(t)
-		ready := h.Dir + ".unshared"
-		unshare := exec.CommandContext(context.Background(), "unshare", "-m", "sh", "-c", `touch "$0"; exec sleep infinity`, ready)
-		holder := s.Spawn(unshare, s.Path("unshare.log"))
-		s.Await("a mount namespace", func() error { _, err := os.Stat(ready); return err })
-		s.namespaces[h] = strconv.Itoa(holder.Process.Pid)
-		s.mount(h, true)
+		s.clocks[h], s.mounted[h] = fakeclock.New(t), true
 	}
 	s.Launch = func(h *host) *exec.Cmd { return s.on(h, s.Program, "member", "-c", h.File) }
 	s.spare, s.Hosts = s.Hosts[members], s.Hosts[:members]
 	s.Cleanup(func() { s.PowerOff(s.spare) })
+	return s
+}
+
+// startMembers creates the cluster, and waits for its first backup.
+func (s *shareLab) startMembers(repositoryKeys string) {
 	for _, h := range s.Hosts {
 		s.configure(h, s.Hosts, "http: {openRead: true}\nbackupRepository: {location: "+s.mountPoint+", "+repositoryKeys+"}\n")
 	}
 	s.Boot(s.Hosts...)
 	s.awaitPoint("the first backup", time.Now())
-	s.startWriter(s.Hosts...)
-	return s
 }
 
 // configure writes a member file that ends with the given text.
@@ -85,8 +98,8 @@ func (s *shareLab) configure(h *host, peers []*host, more string) {
 	for _, peer := range peers {
 		list = append(list, peer.Name+"="+peer.Addr)
 	}
-	server := fmt.Sprintf("server: {parameters: {archive_timeout: %v, shared_buffers: 16MB}, "+
-		"env: {LD_PRELOAD: {env: LD_PRELOAD}, GAUSSKIT_FAKE_CLOCK: {env: GAUSSKIT_FAKE_CLOCK}}, ", archiveTimeout)
+	server := fmt.Sprintf("server: {parameters: {archive_timeout: %v, shared_buffers: %s, max_prepared_transactions: 10}, "+
+		"env: {LD_PRELOAD: {env: LD_PRELOAD}, GAUSSKIT_FAKE_CLOCK: {env: GAUSSKIT_FAKE_CLOCK}}, ", archiveTimeout, fixture.ForEngine(s.Engine, "16MB", "64MB"))
 	for _, key := range s.serverKeys {
 		server += key + ", "
 	}
@@ -94,12 +107,35 @@ func (s *shareLab) configure(h *host, peers []*host, more string) {
 	if len(peers) == 1 {
 		edits = append(edits, "{k: 1, quorum: true}", "{k: 0}")
 	}
-	s.write(h, s.memberFile()+more, edits...)
+	s.write(h, s.memberFile()+more, append(edits, s.engineEdits(fixture.Without(peers, h))...)...)
+}
+
+// namespace returns the ID of a process with a host's mounts. After a power loss, it creates them again, as a boot does.
+func (s *shareLab) namespace(h *host) string {
+	s.Helper()
+	if s.namespaces[h] == nil {
+		ready := h.Dir + ".unshared"
+		s.Must(os.RemoveAll(ready))
+		const script = `! "$1" || mount --bind "$2" "$3"; touch "$0"; exec sleep infinity`
+		unshare := h.Command(context.Background(), "unshare", "-m", "sh", "-ec", script, ready, strconv.FormatBool(s.mounted[h]), s.share, s.mountPoint)
+		s.namespaces[h] = s.Spawn(unshare, s.Path("unshare.log"))
+		s.Await("a mount namespace", func() error { _, err := os.Stat(ready); return err })
+	}
+	return strconv.Itoa(s.namespaces[h].Process.Pid)
+}
+
+// PowerOff also ends the hosts' mount namespaces.
+func (s *shareLab) PowerOff(hosts ...*host) {
+	s.Helper()
+	s.lab.PowerOff(hosts...)
+	for _, h := range hosts {
+		delete(s.namespaces, h)
+	}
 }
 
 // on returns a command that has a host's network, mounts and clock.
 func (s *shareLab) on(h *host, words ...string) *exec.Cmd {
-	cmd := h.Command(context.Background(), "nsenter", append([]string{"-m", "-t", s.namespaces[h], "--"}, words...)...)
+	cmd := h.Machine.Command(context.Background(), "nsenter", append([]string{"-m", "-i", "-t", s.namespace(h), "--"}, words...)...)
 	cmd.Env = append(cmd.Environ(), s.clocks[h].Env()...)
 	return cmd
 }
@@ -161,42 +197,72 @@ func (s *shareLab) awaitPoint(what string, after time.Time) (point time.Time) {
 
 func (s *shareLab) backups() []member.StoredBackup {
 	s.Helper()
+	return s.backupsOf(s.Hosts[0])
+}
+
+func (s *shareLab) backupsOf(h *host) []member.StoredBackup {
+	s.Helper()
 	var list member.BackupList
-	s.Must(json.Unmarshal([]byte(s.MustRun(s.on(s.Hosts[0], s.Program, "backup", "list", "-o", "json", "-c", s.Hosts[0].File))), &list))
+	s.Must(json.Unmarshal([]byte(s.MustRun(s.on(h, s.Program, "backup", "list", "-o", "json", "-c", h.File))), &list))
 	return list.Archives[0].Backups
 }
 
-// freeze copies the repository, as if all hosts were lost now. The backups come first, because they need WAL.
+// freeze copies the repository, as if all hosts were lost now. The backups come first, because they need WAL. The copy
+// has no locks of gs_probackup, whose processes are still running.
 func (s *shareLab) freeze() (dir string) {
-	dir = s.Path("frozen")
+	s.copies++
+	dir = s.Path(fmt.Sprint(fileServer, "/frozen", s.copies))
+	const script = `cd "$0/orders"; rm -rf "$1"; install -d -o "$2" "$1" "$1/orders"; cp -al $3 "$1/orders"; rm -f "$1"/orders/backups/*/*/backup.pid`
+	parts := fixture.ForEngine(s.Engine, "backup archive", "backups wal")
 	s.Await("a copy of the repository", func() error {
-		const script = `rm -rf "$1"; install -d -o postgres "$1" "$1/orders"; cp -al "$0/orders/backup" "$0/orders/archive" "$1/orders"`
-		return exec.CommandContext(s.Context(), "sh", "-ec", script, s.share, dir).Run() // a file may have expired meanwhile
+		return exec.CommandContext(s.Context(), "sh", "-ec", script, s.share, dir, s.Engine.User(), parts).Run() // a file may have expired meanwhile
 	})
 	return dir
 }
 
-// wantRestored restores a repository on the spare host. The result must have the rows that were acknowledged before a time,
-// and must be a state that the database has had: it has every acknowledged row before its last one.
+// wantRestored restores a repository on the spare host, and checks the result with awaitRestored.
 func (s *shareLab) wantRestored(repository, restoreKeys string, upTo time.Time) {
 	s.Helper()
-	h, began := s.spare, time.Now().Add(-s.Now())
+	s.prepareSpare(repository, restoreKeys)
+	s.Boot(s.spare)
+	defer s.PowerOff(s.spare)
+	s.awaitRestored(upTo)
+}
+
+// prepareSpare gives the spare host an empty disk, and a member file that restores a repository.
+func (s *shareLab) prepareSpare(repository, restoreKeys string) {
+	s.Helper()
+	h := s.spare
+	s.PowerOff(h) // its mounts refer to the old disk
 	s.replaceDisk(h)
+	if s.IsOpenGauss() {
+		s.FormatVolumes(h)
+	}
 	s.configure(h, []*host{h}, "  restore: {cluster: orders, repository: {location: "+repository+"}"+restoreKeys+"}\n")
 	s.AddLog(h.Data + ".run/restore.log")
-	s.Boot(h)
-	defer s.PowerOff(h)
+}
+
+// awaitRestored waits for the restore on the spare host, and returns its last row. The result must have the rows that were
+// acknowledged before a time, and must be a state that the database has had: it has every acknowledged row before its last one.
+func (s *shareLab) awaitRestored(upTo time.Time) (last int64) {
+	s.Helper()
+	h := s.spare
 	s.Until("the restore", func() bool { return s.says(h, "/primary") })
+	s.InSession(s.connTo(h), func(conn *pgx.Conn) error { return testbed.RollBackPrepared(s.Context(), conn) })
 	rows := s.Rows(testbed.NewLoyalClient(s.connTo(h), table, nil, s.Now))
 	last, needed := slices.Max(append(rows, 0)), 0
 	for _, ack := range s.app.Ledger.Snapshot() {
-		at := began.Add(ack.When.To)
+		at := s.timeOf(ack)
 		if at.Before(upTo) {
 			needed++
 		}
 		if _, restored := slices.BinarySearch(rows, ack.N); !restored && (at.Before(upTo) || ack.N < last) {
-			s.Fatalf("the restore ends with row %d, and lacks row %d, which was acknowledged at %v; the recovery point is %v", last, ack.N, at, upTo)
+			s.Fatalf("the restore ends with row %d, and lacks row %d, which was acknowledged at %v; want all up to %v", last, ack.N, at, upTo)
 		}
 	}
 	s.Note("restored %d rows, which include the %d from before %s", len(rows), needed, upTo.Format(time.StampMilli))
+	return last
 }
+
+// timeOf returns when a row was acknowledged.
+func (s *shareLab) timeOf(ack testbed.Ack) time.Time { return s.Began().Add(ack.When.To) }

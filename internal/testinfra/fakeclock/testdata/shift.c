@@ -7,6 +7,7 @@
 #include <dlfcn.h>
 #include <elf.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -46,6 +47,15 @@ time_t time(time_t *out) {
 	if (out)
 		*out = now.tv_sec;
 	return now.tv_sec;
+}
+
+// The kernel compares the deadline with the real clock. A condition hides its clock, but only the wall clock has such large values.
+int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex, const struct timespec *deadline) {
+	struct timespec real = *deadline;
+	if (real.tv_sec < 1000000000)
+		return pthread_cond_clockwait(condition, mutex, CLOCK_MONOTONIC, &real);
+	real.tv_sec -= offset ? *offset : 0;
+	return pthread_cond_clockwait(condition, mutex, CLOCK_REALTIME, &real);
 }
 
 #ifdef __aarch64__
