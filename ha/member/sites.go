@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
+	"github.com/gausskit/gausskit/internal/exchange/logintrial"
 	"github.com/gausskit/gausskit/internal/host/wait"
-	"github.com/gausskit/gausskit/internal/network/logintrial"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
 )

@@ -9,13 +9,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/exchange"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -174,25 +174,9 @@ func (a *agent) idle(ctx context.Context, s state) error {
 	}
 }
 
-// whileUnchanged runs work, and cancels it if the key is changed or deleted after the given revision.
-func (a *agent) whileUnchanged(ctx context.Context, key string, revision dcs.Revision, work func(context.Context) error) error {
-	var watcher sync.WaitGroup
-	defer watcher.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	watcher.Go(func() {
-		for u := range a.store.Watch(ctx, key) {
-			if e, _ := u.Snapshot.Get(key); u.Err == nil && u.Snapshot.Revision >= revision && e.Modified != revision {
-				cancel()
-			}
-		}
-	})
-	return work(ctx)
-}
-
 // convert takes the primary from the start of the upgrade to a complete new database.
 func (a *agent) convert(ctx context.Context, s state) error {
-	err := a.whileUnchanged(ctx, a.key(), s.revision, func(ctx context.Context) error {
+	err := exchange.WhileUnchanged(ctx, a.store, a.key(), s.revision, func(ctx context.Context) error {
 		_, err := a.converter.PrepareUpgrade(ctx, s.To)
 		return err
 	})
@@ -217,7 +201,7 @@ func (a *agent) convert(ctx context.Context, s state) error {
 		defer a.Drain(ctx)()
 	}
 	a.Logger.Info("stopping the server to run pg_upgrade", zap.Int("from", s.From), zap.Int("to", s.To))
-	return a.whileUnchanged(ctx, a.key(), revision, func(ctx context.Context) error { return a.converter.Convert(ctx, s.To) })
+	return exchange.WhileUnchanged(ctx, a.store, a.key(), revision, func(ctx context.Context) error { return a.converter.Convert(ctx, s.To) })
 }
 
 func (a *agent) commit(ctx context.Context, s state, v ha.Conversion) error {

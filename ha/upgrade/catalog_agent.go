@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
+	"github.com/gausskit/gausskit/internal/exchange"
 )
 
 // cataloger is an [Engine] whose minor releases can change the system catalogs.
@@ -68,7 +69,7 @@ func (a *agent) serveCatalogs(ctx context.Context, s state, q *check) error {
 		return errOvertaken
 	}
 	record, _ := s.entries.Get(a.catalogKey())
-	return a.whileUnchanged(ctx, a.catalogKey(), record.Modified, func(ctx context.Context) (err error) {
+	return exchange.WhileUnchanged(ctx, a.store, a.catalogKey(), record.Modified, func(ctx context.Context) (err error) {
 		if q.Answer, err = engine.ServeUpgrade(ctx, q.Request); err != nil && ctx.Err() != nil {
 			return errOvertaken
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/exchange"
 )
 
 // check is a client's question to one agent, which writes its answer into the same key. The key expires
@@ -50,26 +51,29 @@ func (r records) ask(ctx context.Context, members []ha.MemberID, major int) ([]c
 	return r.send(ctx, members, check{Major: major})
 }
 
-func (r records) send(ctx context.Context, members []ha.MemberID, question check) ([]check, error) {
-	lease, err := r.store.Grant(ctx, checkTTL)
+func (r records) send(ctx context.Context, members []ha.MemberID, question check) (answers []check, err error) {
+	err = exchange.Renewing(ctx, r.store, checkTTL, func(ctx context.Context, lease dcs.LeaseID) error {
+		answers, err = r.collect(ctx, lease, members, question)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
-		defer cancel()
-		_ = r.store.Revoke(ctx, lease) // the lease also expires by itself
-	}()
+	return answers, problemsOf(answers)
+}
+
+// collect writes a question for each member, and waits until all have answered.
+func (r records) collect(ctx context.Context, lease dcs.LeaseID, members []ha.MemberID, question check) ([]check, error) {
 	id := rand.Text()
 	began := time.Now()
 	answers := make([]check, len(members))
 	for _, m := range members {
 		question.Member = m
-		if _, err := r.replace(ctx, dcs.Entry{Key: r.checks(m) + id, Lease: lease}, question); err != nil {
+		if _, err := exchange.Put(ctx, r.store, r.checks(m)+id, lease, question); err != nil {
 			return nil, err
 		}
 	}
-	err = r.await(ctx, func(s state) (bool, error) {
+	err := r.await(ctx, func(s state) (bool, error) {
 		all := true
 		for i, m := range members {
 			e, _ := s.entries.Get(r.checks(m) + id)
@@ -85,12 +89,9 @@ func (r records) send(ctx context.Context, members []ha.MemberID, question check
 				all = false
 			}
 		}
-		return all, r.store.KeepAlive(ctx, lease)
+		return all, nil
 	})
-	if err != nil {
-		return nil, err
-	}
-	return answers, problemsOf(answers)
+	return answers, err
 }
 
 // problemsOf lists each problem once, with the members that have it.
@@ -127,10 +128,10 @@ func (a *agent) nextCheck(s dcs.Snapshot) (dcs.Entry, check, bool) {
 
 func (a *agent) answer(ctx context.Context, s state, e dcs.Entry, q check) (err error) {
 	q.Begun = true
-	if e.Modified, err = a.replace(ctx, e, q); err != nil {
+	if e.Modified, err = exchange.Answer(ctx, a.store, e, e.Key, q); err != nil {
 		return err
 	}
-	err = a.whileUnchanged(ctx, e.Key, e.Modified, func(ctx context.Context) (err error) {
+	err = exchange.WhileUnchanged(ctx, a.store, e.Key, e.Modified, func(ctx context.Context) (err error) {
 		switch {
 		case q.Request != nil:
 			err = a.serveCatalogs(ctx, s, &q)
@@ -152,6 +153,6 @@ func (a *agent) answer(ctx context.Context, s state, e dcs.Entry, q check) (err 
 	if err != nil {
 		q.Problem = err.Error()
 	}
-	_, err = a.replace(ctx, e, q)
+	_, err = exchange.Answer(ctx, a.store, e, e.Key, q)
 	return err
 }

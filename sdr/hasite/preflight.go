@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/network/logintrial"
+	"github.com/gausskit/gausskit/internal/exchange/logintrial"
 	"github.com/gausskit/gausskit/sdr"
 )
 

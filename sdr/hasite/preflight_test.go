@@ -17,8 +17,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/exchange/logintrial"
 	"github.com/gausskit/gausskit/internal/host/wait"
-	"github.com/gausskit/gausskit/internal/network/logintrial"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/exchange"
 )
 
 // This file forwards commands from other processes to the active instance. A request and its answer
@@ -61,38 +62,34 @@ func forward(ctx context.Context, store dcs.Store, cmd command) (result, error) 
 	if _, err := activeInstance(ctx, store); err != nil {
 		return result{}, err
 	}
-	value, err := json.Marshal(cmd)
+	var stored []byte
+	err := exchange.Within(ctx, store, commandTimeout, func(ctx context.Context, lease dcs.LeaseID) error {
+		id := rand.Text()
+		written, err := exchange.Put(ctx, store, keyRequests+id, lease, cmd)
+		if err != nil {
+			return err
+		}
+		err = exchange.Await(ctx, store.Watch(ctx, keyAnswers+id), written, func(s dcs.Snapshot) (bool, error) {
+			e, found := s.Get(keyAnswers + id)
+			stored = e.Value
+			return found, nil
+		})
+		if err != nil {
+			return fmt.Errorf("the active monitor has not answered, but may have executed the request: %w", err)
+		}
+		return nil
+	})
 	if err != nil {
 		return result{}, err
 	}
-	lease, err := store.Grant(ctx, commandTimeout)
-	if err != nil {
-		return result{}, err
+	var a answer
+	if err := json.Unmarshal(stored, &a); err != nil {
+		return result{}, fmt.Errorf("cannot read the answer of the active monitor: %w", err)
 	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
-		defer cancel()
-		_ = store.Revoke(ctx, lease) // if this fails, the lease expires by itself
-	}()
-	id := rand.Text()
-	if _, err := store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: keyRequests + id, Value: value, Lease: lease}}}); err != nil {
-		return result{}, err
+	if a.Error != "" {
+		return a.Result, &remoteError{a.Error, a.Is}
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	for update := range store.Watch(ctx, keyAnswers+id) {
-		if len(update.Snapshot.Entries) == 0 {
-			continue
-		}
-		var a answer
-		if err := json.Unmarshal(update.Snapshot.Entries[0].Value, &a); err != nil {
-			return result{}, fmt.Errorf("cannot read the answer of the active monitor: %w", err)
-		} else if a.Error != "" {
-			return a.Result, &remoteError{a.Error, a.Is}
-		}
-		return a.Result, nil
-	}
-	return result{}, fmt.Errorf("the active monitor has not answered, but may have executed the request: %w", context.Cause(ctx))
+	return a.Result, nil
 }
 
 // serveRequests executes the commands of other processes until the term ends.

@@ -6,15 +6,14 @@ package inplace
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/exchange"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -69,15 +68,11 @@ func (a *Agent) answerChecks(ctx context.Context, s *state) error {
 		if !isCheck || json.Unmarshal(e.Value, &q) != nil || replyOf(s.own, s.keys, id, a.Member).Done {
 			continue
 		}
-		send := func(r Reply) error {
-			op := dcs.Op{Key: s.keys.reply(id, string(a.Member)), Value: encode(r), Lease: e.Lease}
-			return a.commit(ctx, dcs.Txn{If: []dcs.Cond{{Key: e.Key, Modified: e.Modified}}, Then: []dcs.Op{op}})
-		}
-		if err := send(Reply{}); err != nil {
+		key := s.keys.reply(id, string(a.Member))
+		if _, err := exchange.Answer(ctx, a.Store, e, key, Reply{}); err != nil {
 			return err
 		}
-		reply := a.answer(ctx, e, q)
-		if err := send(reply); err != nil {
+		if _, err := exchange.Answer(ctx, a.Store, e, key, a.answer(ctx, e, q)); err != nil {
 			return err
 		}
 	}
@@ -85,23 +80,15 @@ func (a *Agent) answerChecks(ctx context.Context, s *state) error {
 }
 
 // answer runs the member's check until the question expires.
-func (a *Agent) answer(ctx context.Context, e dcs.Entry, q Question) Reply {
-	var watcher sync.WaitGroup
-	defer watcher.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	watcher.Go(func() {
-		for u := range a.Store.Watch(ctx, e.Key) {
-			if _, found := u.Snapshot.Get(e.Key); u.Err == nil && u.Snapshot.Revision >= e.Modified && !found {
-				cancel()
-			}
-		}
-	})
+func (a *Agent) answer(ctx context.Context, e dcs.Entry, q Question) (reply Reply) {
 	undo := ""
 	if q.Action == Undo {
 		undo = a.Journal.asideOf(q.Wanted)
 	}
-	reply, err := a.Check(ctx, q, undo, a.Journal.Aside)
+	err := exchange.WhileUnchanged(ctx, a.Store, e.Key, e.Modified, func(ctx context.Context) (err error) {
+		reply, err = a.Check(ctx, q, undo, a.Journal.Aside)
+		return err
+	})
 	if err != nil {
 		reply.Problem = err.Error()
 	}
@@ -123,29 +110,28 @@ func replyOf(own dcs.Snapshot, k keys, id string, name ha.MemberID) (r Reply) {
 const replyTimeout = 30 * time.Second
 
 // ask returns the replies of members. It refuses if one of them does not reply, or has a problem.
-func (c Client) ask(ctx context.Context, q Question, names []ha.MemberID) (map[ha.MemberID]Reply, error) {
+func (c Client) ask(ctx context.Context, q Question, names []ha.MemberID) (replies map[ha.MemberID]Reply, refusal error) {
 	const ttl = 15 * time.Second
-	lease, err := c.Store.Grant(ctx, ttl)
+	err := exchange.Renewing(ctx, c.Store, ttl, func(ctx context.Context, lease dcs.LeaseID) error {
+		k, id := keys(c.Cluster), fmt.Sprintf("%016x", uint64(lease))
+		if _, err := exchange.Put(ctx, c.Store, k.checks()+id, lease, q); err != nil {
+			return err
+		}
+		for began := time.Now(); wait.For(ctx, pollInterval); {
+			s, err := k.load(ctx, c.Store)
+			if err != nil {
+				return err
+			}
+			if replies, refusal = s.collect(id, names, time.Since(began) > replyTimeout); replies != nil || refusal != nil {
+				return nil
+			}
+		}
+		return context.Cause(ctx)
+	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot check the members: %w", err)
 	}
-	defer func() {
-		brief, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
-		defer cancel()
-		_ = c.Store.Revoke(brief, lease) // it expires anyway
-	}()
-	k, id := keys(c.Cluster), fmt.Sprintf("%016x", uint64(lease))
-	_, err = c.Store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: k.checks() + id, Value: encode(q), Lease: lease}}})
-	for began := time.Now(); err == nil && wait.For(ctx, pollInterval); err = c.Store.KeepAlive(ctx, lease) {
-		s, err := k.load(ctx, c.Store)
-		if err != nil {
-			return nil, err
-		}
-		if replies, err := s.collect(id, names, time.Since(began) > replyTimeout); replies != nil || err != nil {
-			return replies, err
-		}
-	}
-	return nil, fmt.Errorf("cannot check the members: %w", errors.Join(err, context.Cause(ctx)))
+	return replies, refusal
 }
 
 // collect returns the replies to a question, or nil if some are missing.

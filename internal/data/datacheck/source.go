@@ -10,11 +10,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/exchange"
 	"github.com/gausskit/gausskit/internal/host/wait"
 	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
@@ -85,53 +85,38 @@ func (a *Agent) publishedDamage(ctx context.Context, member ha.MemberID) (found 
 }
 
 // inquire writes an inquiry and waits for its answer. The record expires if this manager crashes.
-func (a *Agent) inquire(ctx context.Context, source ha.MemberID) (inquiry, error) {
+func (a *Agent) inquire(ctx context.Context, source ha.MemberID) (answer inquiry, err error) {
 	deadline, limited := ctx.Deadline()
 	brief := limited && time.Until(deadline) < checkTimeout
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	key, store := a.keys.inquiry(a.cfg.Member), a.cfg.Store
-	value, err := json.Marshal(inquiry{Source: source, Brief: brief})
-	if err != nil {
-		return inquiry{}, err
-	}
-	lease, err := store.Grant(ctx, checkTimeout)
-	if err != nil {
-		return inquiry{}, err
-	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
-		defer cancel()
-		_ = store.Revoke(ctx, lease) // otherwise the lease expires
-	}()
-	written, err := store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: key, Value: value, Lease: lease}}})
-	if err != nil {
-		return inquiry{}, err
-	}
-	ctx, giveUp := context.WithCancelCause(ctx)
-	var watcher sync.WaitGroup
-	watcher.Go(func() { giveUp(a.awaitLoss(ctx, source)) })
-	defer watcher.Wait()
-	defer giveUp(nil)
-	for u := range store.Watch(ctx, key) {
-		if errors.Is(u.Err, dcs.ErrWentBack) {
-			return inquiry{}, u.Err
+	err = exchange.Within(ctx, a.cfg.Store, checkTimeout, func(ctx context.Context, lease dcs.LeaseID) error {
+		written, err := exchange.Put(ctx, a.cfg.Store, a.keys.inquiry(a.cfg.Member), lease, inquiry{Source: source, Brief: brief})
+		if err != nil {
+			return err
 		}
-		if u.Err != nil || u.Snapshot.Revision < written {
-			continue
+		lost := func(ctx context.Context) error { return a.awaitLoss(ctx, source) }
+		return exchange.Guarded(ctx, lost, func(ctx context.Context) (err error) {
+			answer, err = a.awaitAnswer(ctx, written)
+			return err
+		})
+	})
+	return answer, err
+}
+
+func (a *Agent) awaitAnswer(ctx context.Context, written dcs.Revision) (answer inquiry, err error) {
+	key := a.keys.inquiry(a.cfg.Member)
+	err = exchange.Await(ctx, a.cfg.Store.Watch(ctx, key), written, func(s dcs.Snapshot) (bool, error) {
+		answer = inquiry{}
+		if e, _ := s.Get(key); json.Unmarshal(e.Value, &answer) != nil {
+			return false, errors.New("the request is no longer in the store")
 		}
-		var answer inquiry
-		if e, _ := u.Snapshot.Get(key); json.Unmarshal(e.Value, &answer) != nil {
-			return inquiry{}, errors.New("the request is no longer in the store")
-		}
-		if answer.Answered {
-			return answer, nil
-		}
+		return answer.Answered, nil
+	})
+	if err != nil && ctx.Err() != nil {
+		return inquiry{}, fmt.Errorf("its manager did not answer: %w", err)
 	}
-	if ctx.Err() == nil {
-		return inquiry{}, dcs.ErrClosed
-	}
-	return inquiry{}, fmt.Errorf("its manager did not answer: %w", context.Cause(ctx))
+	return answer, err
 }
 
 // awaitLoss returns an error once the records show that a member's manager is gone, or that it has ceased to be the
@@ -162,7 +147,7 @@ func (a *Agent) awaitLoss(ctx context.Context, member ha.MemberID) error {
 
 // answerInquiries is the step that checks this member's data for the members that want to copy it.
 func (a *Agent) answerInquiries(ctx context.Context, s dcs.Snapshot) (again bool) {
-	answers := map[bool][]byte{}
+	answers := map[bool]inquiry{}
 	for _, e := range s.Entries {
 		var q inquiry
 		if !strings.HasPrefix(e.Key, a.keys.inquiry("")) || json.Unmarshal(e.Value, &q) != nil {
@@ -171,15 +156,10 @@ func (a *Agent) answerInquiries(ctx context.Context, s dcs.Snapshot) (again bool
 		if q.Source != a.cfg.Member || q.Answered {
 			continue
 		}
-		if answers[q.Brief] == nil {
-			answers[q.Brief], _ = json.Marshal(a.inspect(ctx, q.Brief)) // strings and booleans always encode
+		if !answers[q.Brief].Answered {
+			answers[q.Brief] = a.inspect(ctx, q.Brief)
 		}
-		write, cancel := context.WithTimeout(ctx, storeTimeout)
-		_, err := a.cfg.Store.Commit(write, dcs.Txn{
-			If:   []dcs.Cond{{Key: e.Key, Modified: e.Modified}},
-			Then: []dcs.Op{{Key: e.Key, Value: answers[q.Brief], Lease: e.Lease}},
-		})
-		cancel()
+		_, err := exchange.Answer(ctx, a.cfg.Store, e, e.Key, answers[q.Brief])
 		again = again || (err != nil && !errors.Is(err, dcs.ErrConflict))
 	}
 	return again

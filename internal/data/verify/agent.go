@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/exchange"
 )
 
 const (
-	leaseTTL     = 15 * time.Second // the members stop this long after the command is killed
-	heartbeat    = 3 * time.Second
-	storeTimeout = 10 * time.Second
-	retryDelay   = 500 * time.Millisecond
+	leaseTTL   = 15 * time.Second // the members stop this long after the command is killed
+	heartbeat  = 3 * time.Second
+	retryDelay = 500 * time.Millisecond
 )
 
 // keys names the keys of a cluster's check. All of them expire with the command's lease.
@@ -160,7 +160,7 @@ func put(ctx context.Context, store dcs.Store, key string, lease dcs.LeaseID, va
 	ctx, cancel := context.WithTimeout(ctx, leaseTTL)
 	defer cancel()
 	for {
-		_, err := store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: key, Value: text, Lease: lease}}})
+		_, err := exchange.Put(ctx, store, key, lease, json.RawMessage(text))
 		if !errors.Is(err, dcs.ErrUnavailable) || sleep(ctx, retryDelay) != nil {
 			return len(text), err
 		}

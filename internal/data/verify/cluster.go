@@ -109,7 +109,7 @@ type run struct {
 func Cluster(ctx context.Context, o Options) (Result, error) {
 	r := &run{Options: o}
 	r.Wait = cmp.Or(r.Wait, DefaultWait)
-	err := withExchange(ctx, o.Store, o.Cluster, func(ctx context.Context, x *exchange) error {
+	err := withChannel(ctx, o.Store, o.Cluster, func(ctx context.Context, x *channel) error {
 		for _, name := range append([]string{o.Primary}, o.Standbys...) {
 			agent := name
 			if name == o.Primary {

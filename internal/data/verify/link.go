@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/exchange"
 )
 
 // ErrBusy means that another check of the cluster is running.
@@ -25,8 +26,8 @@ const (
 	storeBurst = 8 << 20
 )
 
-// exchange carries the messages of one check through the store.
-type exchange struct {
+// channel carries the messages of one check through the store.
+type channel struct {
 	store dcs.Store
 	keys  keys
 	lease dcs.LeaseID
@@ -35,44 +36,27 @@ type exchange struct {
 	due time.Time // when the messages so far would have been sent at storeRate
 }
 
-// withExchange takes the cluster's lock and runs work. It cancels work if the lease is lost.
-func withExchange(ctx context.Context, store dcs.Store, cluster string, work func(context.Context, *exchange) error) error {
-	x := &exchange{store: store, keys: keys(cluster)}
-	setup, cancelSetup := context.WithTimeout(ctx, storeTimeout)
-	defer cancelSetup()
-	var err error
-	if x.lease, err = store.Grant(setup, leaseTTL); err != nil {
-		return fmt.Errorf("cannot start the check: %w", err)
-	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
-		defer cancel()
-		_ = store.Revoke(ctx, x.lease) // the lease also expires by itself
-	}()
-	_, err = store.Commit(setup, dcs.Txn{If: []dcs.Cond{{Key: x.keys.lock()}}, Then: []dcs.Op{{Key: x.keys.lock(), Value: []byte("{}"), Lease: x.lease}}})
-	if errors.Is(err, dcs.ErrConflict) {
-		return ErrBusy
-	} else if err != nil {
-		return fmt.Errorf("cannot start the check: %w", err)
-	}
-	var renewer sync.WaitGroup
-	defer renewer.Wait()
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	renewer.Go(func() {
-		for sleep(ctx, heartbeat) == nil {
-			renewal, stop := context.WithTimeout(ctx, heartbeat)
-			if err := store.KeepAlive(renewal, x.lease); errors.Is(err, dcs.ErrLeaseNotFound) {
-				cancel(errors.New("the lease of the check has expired, because the store was unreachable"))
-			}
-			stop()
+// withChannel takes the cluster's lock and runs work. It cancels work if the lease is lost.
+func withChannel(ctx context.Context, store dcs.Store, cluster string, work func(context.Context, *channel) error) error {
+	k, locked := keys(cluster), false
+	err := exchange.Renewing(ctx, store, leaseTTL, func(ctx context.Context, lease dcs.LeaseID) error {
+		if _, err := exchange.Put(ctx, store, k.lock(), lease, struct{}{}, dcs.Cond{Key: k.lock()}); err != nil {
+			return err
 		}
+		locked = true
+		return work(ctx, &channel{store: store, keys: k, lease: lease})
 	})
-	return work(ctx, x)
+	switch {
+	case locked:
+		return err
+	case errors.Is(err, dcs.ErrConflict):
+		return ErrBusy
+	}
+	return fmt.Errorf("cannot start the check: %w", err)
 }
 
 // spend accounts for a message, and waits if the check has written too much to the store.
-func (x *exchange) spend(ctx context.Context, bytes int) error {
+func (x *channel) spend(ctx context.Context, bytes int) error {
 	x.mu.Lock()
 	if earliest := time.Now().Add(-storeBurst / storeRate * time.Second); x.due.Before(earliest) {
 		x.due = earliest
@@ -85,15 +69,15 @@ func (x *exchange) spend(ctx context.Context, bytes int) error {
 
 // link is the connection to one member's agent. It is not safe for concurrent use.
 type link struct {
-	*exchange
+	*channel
 	member  string
 	number  int64
 	replies <-chan dcs.Update
 }
 
 // linkTo returns a link that works until ctx is done.
-func (x *exchange) linkTo(ctx context.Context, member string) *link {
-	return &link{exchange: x, member: member, replies: x.store.Watch(ctx, x.keys.reply(member))}
+func (x *channel) linkTo(ctx context.Context, member string) *link {
+	return &link{channel: x, member: member, replies: x.store.Watch(ctx, x.keys.reply(member))}
 }
 
 // call sends a request and waits for the reply.
@@ -104,30 +88,27 @@ func (l *link) call(ctx context.Context, q request) (reply, error) {
 	if err != nil {
 		return reply{}, fmt.Errorf("cannot write the request to the store: %w", err)
 	}
-	silence := time.NewTimer(silenceLimit)
-	defer silence.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return reply{}, context.Cause(ctx)
-		case <-silence.C:
-			if l.number == 1 {
-				return reply{}, errors.New("the manager does not answer; if it runs an older gausskit, upgrade gausskit first")
-			}
-			return reply{}, errors.New("the manager has stopped answering")
-		case u, open := <-l.replies:
-			if !open {
-				return reply{}, errors.Join(dcs.ErrClosed, context.Cause(ctx))
-			}
-			var a reply
-			e, _ := u.Snapshot.Get(l.keys.reply(l.member))
-			if e.Lease != l.lease || json.Unmarshal(e.Value, &a) != nil || a.Number != l.number {
-				continue
-			}
-			silence.Reset(silenceLimit)
-			if !a.Working {
-				return a, l.spend(ctx, sent+len(e.Value))
-			}
-		}
+	silent := errors.New("the manager has stopped answering")
+	if l.number == 1 {
+		silent = errors.New("the manager does not answer; if it runs an older gausskit, upgrade gausskit first")
 	}
+	waiting, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silence := time.AfterFunc(silenceLimit, func() { cancel(silent) })
+	defer silence.Stop()
+	var a reply
+	var e dcs.Entry
+	err = exchange.Await(waiting, l.replies, 0, func(s dcs.Snapshot) (bool, error) {
+		a = reply{}
+		e, _ = s.Get(l.keys.reply(l.member))
+		if e.Lease != l.lease || json.Unmarshal(e.Value, &a) != nil || a.Number != l.number {
+			return false, nil
+		}
+		silence.Reset(silenceLimit)
+		return !a.Working, nil
+	})
+	if err != nil {
+		return reply{}, err
+	}
+	return a, l.spend(ctx, sent+len(e.Value))
 }

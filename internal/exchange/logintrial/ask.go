@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/exchange"
 )
 
 // ErrUnsupported means that the member's manager runs no [Responder], as in earlier releases.
@@ -74,15 +75,6 @@ func decode[T any](s dcs.Snapshot, key string) T {
 	return value
 }
 
-func put(ctx context.Context, store dcs.Store, key string, value any) error {
-	text, err := json.Marshal(value)
-	if err != nil {
-		return err
-	}
-	_, err = store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: key, Value: text}}})
-	return err
-}
-
 // Ask sends a request to a running member, and waits for its answer.
 func Ask(ctx context.Context, store dcs.Store, cluster string, m *ha.MemberReport, r Request) (Answer, error) {
 	const timeout = trialTime + 15*time.Second
@@ -97,16 +89,17 @@ func Ask(ctx context.Context, store dcs.Store, cluster string, m *ha.MemberRepor
 		return Answer{}, ErrUnsupported
 	}
 	request := storedRequest{Request: r, ID: rand.Text(), Instance: m.Status.Instance}
-	if err := put(ctx, store, k.request(), request); err != nil {
+	written, err := exchange.Put(ctx, store, k.request(), 0, request) // the next request replaces it
+	if err != nil {
 		return Answer{}, err
 	}
-	for u := range store.Watch(ctx, string(k)) {
-		if a := decode[storedAnswer](u.Snapshot, k.answer()); a.ID == request.ID {
-			return a.Answer, nil
-		}
+	var stored storedAnswer
+	err = exchange.Await(ctx, store.Watch(ctx, string(k)), written, func(s dcs.Snapshot) (bool, error) {
+		stored = decode[storedAnswer](s, k.answer())
+		return stored.ID == request.ID, nil
+	})
+	if err != nil {
+		return Answer{}, err
 	}
-	if ctx.Err() == nil {
-		return Answer{}, dcs.ErrClosed
-	}
-	return Answer{}, context.Cause(ctx)
+	return stored.Answer, nil
 }

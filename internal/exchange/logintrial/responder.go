@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/exchange"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -55,7 +56,7 @@ func (r Responder) Run(ctx context.Context) {
 			last.ID, last.Answer = q.ID, r.answer(ctx, q.Request)
 		}
 		if stored := decode[storedAnswer](seen.Snapshot, k.answer()); stored.Instance != last.Instance || stored.ID != last.ID {
-			_ = put(ctx, r.Store, k.answer(), last) // the next tick repeats it, and the node reports an unavailable store
+			_, _ = exchange.Put(ctx, r.Store, k.answer(), 0, last) // the next tick repeats it, and the node reports an unavailable store
 		}
 	}
 }
