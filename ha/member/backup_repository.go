@@ -96,7 +96,7 @@ func (k *checker) backupRepository() {
 	for name, value := range c.Server.Parameters {
 		k.add(restore.IsArchiveSetting(strings.ToLower(name)) && value != "on", serverParameter+name, replaced)
 	}
-	k.add(c.Engine == OpenGauss && strings.ContainsAny(c.runDir(), " \t"), "server.runDir",
+	k.add(c.product().splitsCommands && strings.ContainsAny(c.runDir(), " \t"), "server.runDir",
 		"must not contain a space with backupRepository, because openGauss splits archive_command there")
 }
 

@@ -22,7 +22,7 @@ import (
 // backups describes the member to the packages under internal/backup.
 func (c *Config) backups() *backup.Member {
 	m := &backup.Member{
-		Name: c.Name, Cluster: c.Cluster, Engine: c.backupEngine(), Host: backupHost{c},
+		Name: c.Name, Cluster: c.Cluster, Engine: c.product().backups, Host: backupHost{c},
 		DataDir: c.DataDir, RunDir: c.runDir(), DSSHome: c.Storage.DSSHome, Claimant: c.claimant(), Termless: c.Settings.Arbitration != ha.ArbitrationGrant,
 		Variables: c.about(), Parameters: c.Server.Parameters, ParametersFile: c.parametersFile(),
 		Program: c.Backup.Run, Schedule: c.BackupSchedule, Timeout: cmp.Or(time.Duration(c.Backup.Limit), DefaultCopyLimit),
@@ -32,16 +32,6 @@ func (c *Config) backups() *backup.Member {
 		m.Repository = backup.Repository{Place: r.place().convert(), Retention: r.Retention, Full: r.Full, Incremental: r.Incremental, Verify: r.Verify}
 	}
 	return m
-}
-
-func (c *Config) backupEngine() backup.Engine {
-	switch {
-	case c.sharesStorage():
-		return backup.SharedStorage{}
-	case c.Engine == OpenGauss:
-		return backup.OpenGauss{}
-	}
-	return backup.PostgreSQL{}
 }
 
 func (r Repository) convert() backup.Place {

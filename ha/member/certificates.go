@@ -152,7 +152,7 @@ func (p *certificates) load(ctx context.Context) bool {
 	if p.asker != nil {
 		err = p.asker.load(c)
 	}
-	if c.Engine == PostgreSQL && p.server.inCharge() {
+	if c.product().reloadsCertificates && p.server.inCharge() {
 		_, reloaded := p.server.writeParameters(ctx)
 		err = errors.Join(err, reloaded)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/ha/params"
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
@@ -47,89 +48,24 @@ func NewEngine(c *Config, log *zap.Logger) (Engine, error) {
 	return newEngine(c, log, engineOptions{})
 }
 
-func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
-	values := c.ServerValues()
-	password, err := c.Replication.Password.Read()
-	if err != nil {
+// engineValues are the values for an engine that do not depend on its kind.
+type engineValues struct {
+	engineOptions
+	params.Set
+	password string
+	restore  ha.Restore
+	log      *zap.Logger
+}
+
+func newEngine(c *Config, log *zap.Logger, opts engineOptions) (_ Engine, err error) {
+	v := engineValues{engineOptions: opts, Set: c.ServerValues(), log: log}
+	if v.password, err = c.Replication.Password.Read(); err != nil {
 		return nil, c.origin.problem("replication.password", "%v", err)
 	}
-	restore, err := c.restore()
-	if err != nil {
+	if v.restore, err = c.restore(); err != nil {
 		return nil, c.origin.problem("setup.restore.time", "%v", err)
 	}
-	if c.Engine == OpenGauss {
-		cfg := c.opengauss()
-		if cfg.Env, err = readEnv[opengauss.Secret](c.host()); err != nil {
-			return nil, err
-		}
-		cfg.Password = opengauss.Secret(password)
-		cfg.Logger = log
-		cfg.Restore = restore
-		cfg.Parameters = values.Parameters
-		cfg.Access = values.Access
-		cfg.StartHook = opts.startHook
-		cfg.RejoinHook = opts.rejoinHook
-		if ring := c.ring; ring != nil {
-			cfg.ChoosePassword = func(rejected opengauss.Secret) opengauss.Secret {
-				return opengauss.Secret(ring.Choose(string(rejected)))
-			}
-		}
-		if !c.Setup.isZero() {
-			cfg.Setup = c.databaseSetup().gaussScripts
-		}
-		c.addGaussPrograms(&cfg)
-		if c.OpenGauss != nil {
-			c.OpenGauss(&cfg)
-		}
-		if c.sharesStorage() {
-			shared, err := c.sharedConfig(cfg)
-			if err != nil {
-				return nil, err
-			}
-			e, err := opengauss.NewShared(shared)
-			if err != nil {
-				return nil, c.machineProblems(err)
-			}
-			adapted, err := c.newSharedEngine(e, shared)
-			if err != nil {
-				return nil, err
-			}
-			return adapted, nil
-		}
-		e, err := opengauss.New(cfg)
-		if err != nil {
-			return nil, c.machineProblems(err)
-		}
-		return e, nil
-	}
-	cfg := c.postgres()
-	if cfg.Env, err = readEnv[postgres.Secret](c.host()); err != nil {
-		return nil, err
-	}
-	cfg.Replication.Password = postgres.Secret(password)
-	cfg.Logger = log
-	cfg.Restore = restore
-	cfg.Parameters = values.Parameters
-	cfg.Access = values.Access
-	cfg.StartHook = opts.startHook
-	cfg.RejoinHook = opts.rejoinHook
-	if ring := c.ring; ring != nil {
-		cfg.Replication.ChoosePassword = func(rejected postgres.Secret) postgres.Secret { return postgres.Secret(ring.Choose(string(rejected))) }
-	}
-	if !c.Setup.isZero() {
-		cfg.Setup = c.databaseSetup().runPostgres
-	}
-	if len(c.Server.Copy.Run) > 0 {
-		cfg.FirstCopy = c.dataProgram(c.Server.Copy).run
-	}
-	if len(c.Server.AfterCopy.Run) > 0 {
-		cfg.AfterCopy = c.dataProgram(c.Server.AfterCopy).run
-	}
-	e, err := postgres.New(cfg)
-	if err != nil {
-		return nil, c.machineProblems(err)
-	}
-	return e, nil
+	return c.product().newEngine(c, v)
 }
 
 // machineProblems maps an engine's errors about this host to the corresponding keys of the

@@ -49,7 +49,7 @@ func (k *checker) exposedDatabase() {
 	default:
 		k.add(!strings.HasPrefix(c.replicationParams()["sslmode"], "verify-"), "replication", "members do not verify each other's certificates")
 	}
-	k.add(encrypts && c.Engine == OpenGauss && !c.sharesStorage(), "engine", "gs_ctl copies a database to a member in clear text, even with TLS")
+	k.add(encrypts && c.product().copiesInClearText, "engine", "gs_ctl copies a database to a member in clear text, even with TLS")
 	k.add(c.TLS.enabled() && c.sharesStorage(), "tls",
 		"does not cover DMS and DSS, which send data pages between the hosts in clear text; openGauss 6.0 cannot encrypt them")
 	k.add(c.TLS.enabled() && c.groupFile() != "" && !c.encryptsGroup(), serverParameter+"dcf_ssl", "is not on, so DCF sends the WAL in clear text")

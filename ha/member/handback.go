@@ -84,12 +84,13 @@ func (c *Config) planHandBack(cluster *ha.Cluster, confirmations dcs.Snapshot, m
 			remaining = append(remaining, string(m.Name))
 		}
 	}
-	p.marker = c.handBackWords(cluster)
+	to := c.product().handBack
+	p.marker = to.words(c.Name, cluster)
 	p.last = me != nil && len(remaining) == 0
 	switch {
 	case marked: // an earlier call has passed the checks
-	case c.Engine != PostgreSQL && unfitForCM(c, cluster) != "":
-		p.Refused = unfitForCM(c, cluster)
+	case to.refusal(cluster) != "":
+		p.Refused = to.refusal(cluster)
 	case cluster.Shadowed():
 		p.Refused = "the cluster is in shadow mode, so there is nothing to hand back; stop the managers"
 	case me == nil || !me.Alive():
@@ -111,30 +112,26 @@ func (c *Config) planHandBack(cluster *ha.Cluster, confirmations dcs.Snapshot, m
 func (c *Config) handBackSteps(last bool) []string {
 	steps := []string{fmt.Sprintf("the manager of %s gives up control of its server, which keeps running; from then on the manager only answers health checks",
 		c.Name)}
-	switch {
-	case c.Engine != PostgreSQL:
-		steps = append(steps, "postgresql.conf gets its earlier replication settings again, "+
-			"and lists the other members as synchronous standbys if replication is synchronous")
-	case last:
-		steps = append(steps, "the manager's settings move into postgresql.conf, where Patroni replaces them",
-			"the primary gets a replication slot for each standby, with the name that Patroni uses")
-	default:
-		steps = append(steps, "the manager's settings move into postgresql.conf, where Patroni replaces them")
-	}
+	steps = append(steps, c.product().handBack.steps(last)...)
 	if last {
 		steps = append(steps, fmt.Sprintf("the records of %s, including its settings and history, are deleted from gausskit's store", c.Cluster))
 	}
 	return steps
 }
 
-// handBackWords returns the content of the marker file.
-func (c *Config) handBackWords(cluster *ha.Cluster) []string {
-	if c.Engine != PostgreSQL {
-		return syncWordsForCM(c.Name, cluster)
+func stepsForPatroni(last bool) []string {
+	steps := []string{"the manager's settings move into postgresql.conf, where Patroni replaces them"}
+	if last {
+		steps = append(steps, "the primary gets a replication slot for each standby, with the name that Patroni uses")
 	}
+	return steps
+}
+
+// slotsForPatroni returns the names of the other members' replication slots.
+func slotsForPatroni(me ha.MemberID, cluster *ha.Cluster) []string {
 	var slots []string
 	for i := range cluster.Members {
-		if name := cluster.Members[i].Name; name != c.Name {
+		if name := cluster.Members[i].Name; name != me {
 			slots = append(slots, strings.NewReplacer("-", "_", ".", "_").Replace(string(name)))
 		}
 	}

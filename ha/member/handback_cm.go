@@ -15,9 +15,14 @@ import (
 // cmName matches the application_name that OM gives a server. CM finds the instance ID in it.
 var cmName = regexp.MustCompile(`^dn_[0-9]+$`) // read-only
 
+func stepsForCM(bool) []string {
+	return []string{"postgresql.conf gets its earlier replication settings again, " +
+		"and lists the other members as synchronous standbys if replication is synchronous"}
+}
+
 // unfitForCM returns why CM could not take an openGauss cluster back, or "".
-func unfitForCM(c *Config, cluster *ha.Cluster) string {
-	if c.Engine != OpenGauss || cluster.Settings.Arbitration != ha.ArbitrationGrant {
+func unfitForCM(cluster *ha.Cluster) string {
+	if cluster.Settings.Arbitration != ha.ArbitrationGrant {
 		return "an openGauss cluster can be handed back only if it uses streaming replication"
 	}
 	if cluster.FollowingRev != 0 && cluster.Following.Cluster != "" {

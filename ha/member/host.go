@@ -4,7 +4,6 @@
 package member
 
 import (
-	"cmp"
 	"context"
 	"net"
 	"os"
@@ -12,7 +11,6 @@ import (
 	"strconv"
 
 	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
 	"github.com/gausskit/gausskit/internal/host/command"
@@ -20,7 +18,7 @@ import (
 
 // localHost locates the server's user, directories and programs on this host. A reload changes none of its values.
 type localHost struct {
-	gauss           bool // the engine is openGauss
+	product
 	address         string
 	dataDir         string
 	runDir          string
@@ -36,7 +34,7 @@ type localHost struct {
 func (c *Config) host() localHost {
 	s := &c.Server
 	return localHost{
-		gauss: c.Engine == OpenGauss, address: c.Address, dataDir: c.DataDir, runDir: c.runDir(), osUser: s.OSUser, superuser: s.Superuser,
+		product: c.product(), address: c.Address, dataDir: c.DataDir, runDir: c.runDir(), osUser: s.OSUser, superuser: s.Superuser,
 		programs: s.Programs, upgradePrograms: s.UpgradePrograms, env: s.Env, origin: c.origin, dssHome: c.Storage.DSSHome,
 	}
 }
@@ -44,20 +42,12 @@ func (c *Config) host() localHost {
 // dsn implements [Config.LocalDSN].
 func (h localHost) dsn() DSN {
 	_, port := splitAddress(h.address)
-	d := DSN{Addresses: []string{net.JoinHostPort(h.socketDir(port), strconv.Itoa(port))}, Database: "postgres", User: cmp.Or(h.superuser, "postgres")}
-	if h.gauss {
-		as, _ := h.account() // without a name, the client uses that of the current user
-		d.User = as.Name
-	}
-	return d
+	return DSN{Addresses: []string{net.JoinHostPort(h.socketDir(h, port), strconv.Itoa(port))}, Database: "postgres", User: h.loginName(h)}
 }
 
-// socketDir returns the directory of the server's Unix socket. An openGauss server on shared storage,
+// gaussSocketDir returns the directory of the server's Unix socket. A server on shared storage,
 // or one that another program started, may have it outside the run directory.
-func (h localHost) socketDir(port int) string {
-	if !h.gauss {
-		return h.runDir
-	}
+func (h localHost) gaussSocketDir(port int) string {
 	text, _ := os.ReadFile(filepath.Join(h.dataDir, "postmaster.pid")) // missing unless the server runs
 	file, err := opengauss.ParsePIDFile(string(text))
 	switch {
@@ -71,10 +61,7 @@ func (h localHost) socketDir(port int) string {
 
 // account returns the operating system user that runs the server.
 func (h localHost) account() (engine.Account, error) {
-	if h.gauss {
-		return engine.FindAccount(h.osUser, "openGauss", "omm", "nobody")
-	}
-	return engine.FindAccount(h.osUser, "PostgreSQL", "postgres", "nobody")
+	return engine.FindAccount(h.osUser, h.name, h.defaultUser, "nobody")
 }
 
 // provideUser gives the server's programs a passwd entry for the current user, if the host has none.
@@ -102,21 +89,7 @@ func (h localHost) findServer(ctx context.Context) (s localServer, err error) {
 	if err != nil {
 		return s, h.origin.problem("server.osUser", "%v", err)
 	}
-	if h.gauss {
-		var in opengauss.Installation
-		in, err = h.gaussInstallation(ctx, s.account)
-		s.bin, s.env = filepath.Join(in.Home, "bin"), []string{"GAUSSHOME=" + in.Home, "LD_LIBRARY_PATH=" + filepath.Join(in.Home, "lib")}
-	} else {
-		env, _ := readEnv[postgres.Secret](h) // a client may be unable to read the secrets, and does not need them
-		s.bin, err = postgres.BinDirFor(ctx, postgres.Config{
-			Env:           env,
-			OSUser:        h.osUser,
-			DataDir:       h.dataDir,
-			BinDir:        h.programs,
-			UpgradeBinDir: h.upgradePrograms,
-		})
-	}
-	if err != nil {
+	if s.bin, s.env, err = h.findPrograms(ctx, h, s.account); err != nil {
 		return s, h.origin.problem("server.programs", "%v", err)
 	}
 	return s, nil

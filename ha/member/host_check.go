@@ -91,12 +91,8 @@ func (c *Config) boundPorts(started bool) (list []boundPort) {
 		return list
 	}
 	own, port := splitAddress(c.Address)
-	count := 1
-	if c.Engine == OpenGauss {
-		count = 2 // the next port is for replication
-	}
 	for host := range strings.SplitSeq(cmp.Or(c.Server.Listen, own), ",") {
-		add("address", host, port, count)
+		add("address", host, port, c.product().ports)
 	}
 	if c.HTTP.Listen != off {
 		host, port := splitAddress(c.HTTP.address())

@@ -26,13 +26,8 @@ var compatibilities = []string{"A", "B", "C", "D", "PG"} // read-only
 func (k *checker) compatibility() {
 	for i, d := range k.c.Setup.Databases {
 		key := fmt.Sprintf("setup.databases[%d].compatibility", i)
-		switch {
-		case d.Compatibility == "":
-		case k.c.Engine != OpenGauss:
-			k.add(true, key, "not used with PostgreSQL")
-		default:
-			k.add(!slices.Contains(compatibilities, strings.ToUpper(d.Compatibility)), key, "%q: want %s", d.Compatibility, strings.Join(compatibilities, ", "))
-		}
+		isKnown := d.Compatibility == "" || slices.Contains(compatibilities, strings.ToUpper(d.Compatibility))
+		k.add(!isKnown, key, "%q: want %s", d.Compatibility, strings.Join(compatibilities, ", "))
 	}
 }
 
@@ -48,11 +43,7 @@ func (k *checker) unsupportedKeys() {
 }
 
 func (k *checker) baseRelease() {
-	switch given := k.c.Server.Release; {
-	case given == "":
-	case k.c.Engine != OpenGauss:
-		k.add(true, "server.release", "not used with PostgreSQL")
-	default:
+	if given := k.c.Server.Release; given != "" {
 		_, err := release.Parse(given)
 		k.add(err != nil, "server.release", "%v", err)
 	}
@@ -60,9 +51,6 @@ func (k *checker) baseRelease() {
 
 // gaussWarnings lists the openGauss parameters and rules that have no effect or weaken the cluster.
 func (c *Config) gaussWarnings() (list []*Problem) {
-	if c.Engine != OpenGauss {
-		return nil
-	}
 	for name, why := range c.opengauss().ParameterWarnings() {
 		list = append(list, c.origin.problem("server.parameters."+name, "%s", why))
 	}
@@ -95,17 +83,17 @@ func (c *Config) Check() error {
 	k := &checker{c: c}
 	k.contradictions()
 	k.fenceAgents()
-	if c.Engine == PostgreSQL {
-		k.postgresParameters()
-		return joined(k.list)
-	}
+	c.product().check(k)
+	return joined(k.list)
+}
+
+func (k *checker) gaussHost() {
 	k.knownParameters()
 	k.rclone()
-	if _, err := os.Stat(filepath.Join(c.DataDir, "PG_VERSION")); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(k.c.DataDir, "PG_VERSION")); errors.Is(err, fs.ErrNotExist) {
 		k.passwords()
 		k.newGroup()
 	}
-	return joined(k.list)
 }
 
 // knownParameters checks that the installed release has the configured parameters. If openGauss is

@@ -53,7 +53,7 @@ func (c *Config) passwords() ([]string, error) {
 
 // replicationUser returns the role with which members log in to each other.
 func (c *Config) replicationUser() string {
-	if host, _ := splitAddress(c.Address); c.Engine == OpenGauss && (host == "127.0.0.1" || host == "::1") {
+	if host, _ := splitAddress(c.Address); c.product().trustsLoopback && (host == "127.0.0.1" || host == "::1") {
 		as, _ := c.host().account() // the engine reports the error
 		return cmp.Or(c.Replication.User, as.Name)
 	}

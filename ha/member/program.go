@@ -81,7 +81,7 @@ func (d dataProgram) run(ctx context.Context, up ha.Upstream) error {
 		return err
 	}
 	variables := append([]string{"HOME=" + as.HomeOr(d.host.runDir), "GAUSSKIT_UPSTREAM=" + up.Address}, engine.Variables(env)...)
-	if d.host.gauss { // its tools do not start without the installation's variables
+	if d.host.toolsNeedVariables {
 		local, err := d.host.backupServer(ctx)
 		if err != nil {
 			return err

@@ -29,7 +29,7 @@ func roleServer(e Engine, c *Config) (roles.Server, bool) {
 	if !ok {
 		return roles.Server{}, false
 	}
-	return roles.Server{Connect: engine.ConnectDatabase, Gauss: c.Engine == OpenGauss}, true
+	return roles.Server{Connect: engine.ConnectDatabase, Gauss: c.product().gauss}, true
 }
 
 // setupReconciler applies setup.roles and setup.databases after each promotion and reload. On shared storage, it also

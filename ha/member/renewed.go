@@ -137,7 +137,7 @@ func (m *Member) renewFiles(c *Config, done *Reloaded) []error {
 		case c.readAtStart(key):
 			done.Restart = append(done.Restart, key)
 			states[key] = old // keep the old state, so that every reload reports the change until a restart
-		case ofServer && c.Engine == OpenGauss:
+		case ofServer && !c.product().reloadsCertificates:
 			done.Waiting = append(done.Waiting, name)
 		default:
 			done.Changed = append(done.Changed, key)
@@ -191,7 +191,7 @@ func (c *Config) checkFile(key string) error {
 // reloadServer makes PostgreSQL read its certificates again, even if no parameter has changed.
 // This is done at every reload, because the certificates may be configured outside the member file.
 func (m *Member) reloadServer(ctx context.Context, c *Config, done *Reloaded) error {
-	if c.Engine != PostgreSQL || !m.inCharge() {
+	if !c.product().reloadsCertificates || !m.inCharge() {
 		return nil
 	}
 	const timeout = 10 * time.Second // the engine may be busy with a copy for hours

@@ -20,10 +20,7 @@ func (m *Member) copyServerLog() {
 	c := m.Config()
 	as, _ := c.host().account() // the engine has checked it
 	follower := serverlog.Follower{State: filepath.Join(c.runDir(), "log-position"), Owner: as.Owner}
-	collector := func() []string { return serverlog.PostgresFiles(c.DataDir) }
-	if c.Engine == OpenGauss {
-		collector = (&serverlog.GaussFiles{DataDir: c.DataDir}).Current
-	}
+	collector := c.product().logFiles(c.DataDir)
 	emit := func(line string) { // bypasses log.level, because the server has its own
 		_ = m.log.Core().Write(zapcore.Entry{Time: time.Now(), LoggerName: "server", Message: line}, nil) // there is no other log to report to
 	}
@@ -55,9 +52,5 @@ func (c *Config) ServerLogs() []string {
 	if c.Witness {
 		return nil
 	}
-	first := []string{filepath.Join(c.runDir(), "server.log")}
-	if c.Engine == OpenGauss {
-		return append(first, (&serverlog.GaussFiles{DataDir: c.DataDir}).Current()...)
-	}
-	return append(first, serverlog.PostgresFiles(c.DataDir)...)
+	return append([]string{filepath.Join(c.runDir(), "server.log")}, c.product().logFiles(c.DataDir)()...)
 }

@@ -30,10 +30,7 @@ type sqlClient struct {
 func (c *Config) sqlClient() sqlClient {
 	s := sqlClient{host: c.host(), roles: c.Setup.Roles}
 	if c.TLS.required() {
-		s.rootCert = c.TLS.CA
-		if c.Engine == OpenGauss {
-			s.rootCert = c.trustedFile()
-		}
+		s.rootCert = c.product().rootCert(c)
 	}
 	return s
 }
@@ -47,25 +44,30 @@ func (s sqlClient) command(ctx context.Context, to DSN, args ...string) (*exec.C
 	if to.RootCert == "" && !filepath.IsAbs(first(to.Addresses)) {
 		to.RootCert = s.rootCert
 	}
-	if s.host.gauss {
-		host, port := splitAddress(first(to.Addresses))
-		cmd := exec.CommandContext(ctx, filepath.Join(local.bin, "gsql"), "-h", host, "-p", strconv.Itoa(port), "-d", to.Database, "-U", to.User)
-		if takesPipedPassword(args) {
-			// A user that cannot read the secret can still type the password.
-			if password, _ := s.rolePassword(to.User); password != "" {
-				cmd.Args, cmd.Stdin = append(cmd.Args, "--pipeline"), strings.NewReader(password+"\n")
-			}
+	return s.host.client(s, ctx, local, to, args)
+}
+
+func (s sqlClient) gsql(ctx context.Context, local localServer, to DSN, args []string) (*exec.Cmd, error) {
+	host, port := splitAddress(first(to.Addresses))
+	cmd := exec.CommandContext(ctx, filepath.Join(local.bin, "gsql"), "-h", host, "-p", strconv.Itoa(port), "-d", to.Database, "-U", to.User)
+	if takesPipedPassword(args) {
+		// A user that cannot read the secret can still type the password.
+		if password, _ := s.rolePassword(to.User); password != "" {
+			cmd.Args, cmd.Stdin = append(cmd.Args, "--pipeline"), strings.NewReader(password+"\n")
 		}
-		if slices.Contains(args, "-c") { // unlike psql, gsql continues after an error there, and reports only the last result
-			cmd.Args = append(cmd.Args, "-v", "ON_ERROR_STOP=1")
-		}
-		cmd.Args = append(cmd.Args, args...)
-		s.runAsServerUser(cmd, &local) // the initial user then needs no password
-		if to.RootCert != "" {
-			cmd.Env = append(cmd.Env, "PGSSLMODE=verify-full", "PGSSLROOTCERT="+to.RootCert)
-		}
-		return cmd, nil
 	}
+	if slices.Contains(args, "-c") { // unlike psql, gsql continues after an error there, and reports only the last result
+		cmd.Args = append(cmd.Args, "-v", "ON_ERROR_STOP=1")
+	}
+	cmd.Args = append(cmd.Args, args...)
+	s.runAsServerUser(cmd, &local) // the initial user then needs no password
+	if to.RootCert != "" {
+		cmd.Env = append(cmd.Env, "PGSSLMODE=verify-full", "PGSSLROOTCERT="+to.RootCert)
+	}
+	return cmd, nil
+}
+
+func (s sqlClient) psql(ctx context.Context, local localServer, to DSN, args []string) (*exec.Cmd, error) {
 	cmd := exec.CommandContext(ctx, filepath.Join(local.bin, "psql"), append([]string{"-d", to.String()}, args...)...)
 	if privilege.Controls(local.account.Owner, cmd.Path) {
 		s.runAsServerUser(cmd, &local)

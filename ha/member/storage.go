@@ -16,7 +16,7 @@ import (
 )
 
 func (c *Config) sharesStorage() bool {
-	return c.Engine == OpenGauss && c.Settings.Arbitration == ha.ArbitrationStorage
+	return c.product().gauss && c.Settings.Arbitration == ha.ArbitrationStorage
 }
 
 // storage checks the keys that shared storage requires or excludes.

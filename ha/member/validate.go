@@ -18,10 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
-	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/format/configfile"
-	"github.com/gausskit/gausskit/internal/format/startcheck"
 )
 
 // Validate checks everything that does not depend on the host. It returns an error that joins one
@@ -35,7 +32,7 @@ func (c *Config) Warnings() []*Problem {
 	if !c.Witness {
 		list = append(list, c.unusedKeys()...)
 		list = append(list, c.durabilityWarnings()...)
-		list = append(list, c.gaussWarnings()...)
+		list = append(list, c.product().warnings(c)...)
 		list = append(list, c.storageWarnings()...)
 		list = append(list, c.runDirWarnings()...)
 		list = append(list, c.fenceWarnings()...)
@@ -180,13 +177,7 @@ func (k *checker) node() {
 	c := k.c
 	cfg := ha.Config{
 		Cluster: c.Cluster, Name: c.Name, Address: c.Address, Tags: c.Tags, Settings: c.Settings, Source: c.StandbyOf, Shadow: c.Shadow,
-		Store: dcs.Store((*etcd.Store)(nil)), Engine: (*postgres.Engine)(nil), Fencer: c.fencer(new(fenceDevices)),
-	}
-	switch {
-	case c.sharesStorage():
-		cfg.Engine = (*sharedEngine)(nil)
-	case c.Engine == OpenGauss:
-		cfg.Engine = (*opengauss.Engine)(nil)
+		Store: dcs.Store((*etcd.Store)(nil)), Engine: c.product().engineType, Fencer: c.fencer(new(fenceDevices)),
 	}
 	k.take(cfg.Validate(), nodeKeys)
 }
@@ -199,32 +190,8 @@ func (k *checker) engine() {
 		k.add(c.DataDir != "", "dataDir", "%q: want an absolute path", c.DataDir)
 		c.DataDir = "/data"
 	}
-	k.baseRelease()
-	switch c.Engine {
-	case PostgreSQL:
-		k.add(len(c.Replication.Peers) > 0, "replication.peers", "not used with PostgreSQL, whose members find each other through the store")
-		k.add(len(c.Replication.OtherCluster) > 0, "replication.otherCluster", "not used with PostgreSQL")
-		cfg := c.postgres()
-		k.take(cfg.Validate(), engineKeys)
-	case OpenGauss:
-		k.unsupportedKeys()
-		for i, d := range c.Setup.Databases {
-			k.add(!gaussName(d.Name, "_$"), fmt.Sprintf("setup.databases[%d].name", i),
-				"%q: openGauss allows only letters, digits, _ and $, and a name cannot start with a digit or $", d.Name)
-		}
-		for i, r := range c.Setup.Roles {
-			k.add(!gaussName(r.Name, "_$#"), fmt.Sprintf("setup.roles[%d].name", i),
-				"%q: openGauss allows only letters, digits, _, $ and #, and a name cannot start with a digit or $", r.Name)
-			for j, o := range r.Options {
-				k.add(strings.HasSuffix(strings.ToLower(o), "bypassrls"), fmt.Sprintf("setup.roles[%d].options[%d]", i, j),
-					"%q: openGauss does not support this option", o)
-			}
-		}
-		cfg := c.opengauss()
-		k.take(startcheck.WithoutDoubts(cfg.Validate()), engineKeys) // the engine has the server decide those
-	default:
-		k.add(true, "engine", "%v: no such engine", c.Engine)
-	}
+	k.add(c.Engine > OpenGauss, "engine", "%v: no such engine", c.Engine)
+	c.product().validate(k, &c)
 }
 
 // gaussName reports whether openGauss accepts a name (gram.y: IsValidIdent). An empty name is
@@ -255,7 +222,6 @@ var roleOptions = []string{"login", "superuser", "createdb", "createrole", "repl
 const longestName = 63 // NAMEDATALEN of PostgreSQL, without the final zero
 
 func (k *checker) setup() {
-	k.compatibility()
 	name := func(key, name string) {
 		k.add(name == "", key, missing)
 		k.add(len(name) > longestName, key, "%q: has %d bytes; the limit is %d", name, len(name), longestName)

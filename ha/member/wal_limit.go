@@ -49,7 +49,7 @@ type walLimiter struct {
 }
 
 func (w walLimiter) run(ctx context.Context) {
-	if c := w.config(); c.Engine != OpenGauss || c.Settings.Arbitration != ha.ArbitrationGrant {
+	if c := w.config(); !c.product().needsWALLimit || c.Settings.Arbitration != ha.ArbitrationGrant {
 		return
 	}
 	var handled int64 // the size of the WAL after the last checkpoint
