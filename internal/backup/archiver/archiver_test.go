@@ -34,6 +34,7 @@ type server struct {
 	dataDir string
 	helper  archiver.Command
 	env     []string
+	edit    func(script string) string // may be nil
 }
 
 // fakeRclone has the two commands of rclone that the archiver uses, for a directory.
@@ -65,7 +66,11 @@ func (s *server) write(name, content string) (path string) {
 
 // push runs the archive command for a file in the data directory, and returns its exit status.
 func (s *server) push(path string) int {
-	cmd := exec.CommandContext(s.Context(), "/bin/sh", s.write("script", s.Script(s.helper, nil)), path, filepath.Base(path), restore.IDFile)
+	script := s.Script(s.helper, nil)
+	if s.edit != nil {
+		script = s.edit(script)
+	}
+	cmd := exec.CommandContext(s.Context(), "/bin/sh", s.write("script", script), path, filepath.Base(path), restore.IDFile)
 	cmd.Dir, cmd.Env = s.dataDir, append(os.Environ(), s.env...)
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		s.Fatal(err)
@@ -178,11 +183,35 @@ func TestLaterTermWins(t *testing.T) {
 	})
 }
 
-// TestBothArchiversShareARepository alternates between them, as a rolling upgrade does, and compares the archive with a model.
+// asReleased replaces a script with that of release 0.6.0, and keeps its variables.
+func asReleased(t testing.TB) func(string) string {
+	released, err := os.ReadFile("testdata/script-0.6.0.txt")
+	testkit.Must(t, err)
+	return func(script string) string {
+		variables, _, _ := strings.Cut(script, "\n#")
+		return variables + "\n" + string(released)
+	}
+}
+
+// withCommand makes the gausskit command the helper of a script that has none. It takes longer to start than the test's program.
+func withCommand(t testing.TB) func(string) string {
+	program := filepath.Join(t.TempDir(), "gausskit")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../../cmd/gausskit").CombinedOutput(); err != nil {
+		t.Fatalf("cannot build the command: %v: %s", err, out)
+	}
+	info, err := os.Stat(program)
+	testkit.Must(t, err)
+	return strings.NewReplacer("_HELPER='", "_HELPER="+program+"'", "_STAMP='", fmt.Sprintf("_STAMP=%d %d'", info.Size(), info.ModTime().Unix())).Replace
+}
+
+// TestBothArchiversShareARepository alternates between them, or with release 0.6.0, as a rolling upgrade does, and compares the archive with a model.
 func TestBothArchiversShareARepository(t *testing.T) {
 	for seed := range uint64(4) {
 		random, home := rand.New(rand.NewPCG(seed, 0)), t.TempDir()
 		servers := []*server{newServer(t, home, seed%2 == 0, archiver.Helper()), newServer(t, home, seed%2 == 0, archiver.Command{})}
+		if seed == 3 {
+			servers[1].edit = asReleased(t)
+		}
 		var latest uint32
 		model := map[string]string{}
 		for step := range uint32(16) {
@@ -234,16 +263,17 @@ func TestScriptRunsOnlyTheFileOfItsManager(t *testing.T) {
 	}
 }
 
-// BenchmarkArchive stores a full segment in a directory. The script does what release 0.6.0 did.
+// BenchmarkArchive stores a segment in a directory: a full one, and one that archive_timeout has ended.
 func BenchmarkArchive(b *testing.B) {
 	random, content := rand.New(rand.NewPCG(1, 0)), make([]byte, 0, 16<<20)
 	for len(content) < cap(content)-100 {
 		content = fmt.Appendf(content, "%016x row %d of the table with a name %x\x00\x00\x00\x00", len(content), random.IntN(1e6), random.Uint64())
 	}
-	for kind, helper := range map[string]archiver.Command{"helper": archiver.Helper(), "script": {}} {
+	for kind, edit := range map[string]func(string) string{"helper": withCommand(b), "script": nil, "0.6.0": asReleased(b)} {
 		for fill, used := range map[string]int{"full": len(content), "switched": 1 << 16} {
 			b.Run(fill+"/"+kind, func(b *testing.B) {
-				s := newServer(b, b.TempDir(), false, helper)
+				s := newServer(b, b.TempDir(), false, archiver.Command{})
+				s.edit = edit
 				s.write("pg_xlog/"+segment, string(content[:used])+strings.Repeat("\x00", cap(content)-used))
 				b.SetBytes(int64(cap(content)))
 				for b.Loop() {
