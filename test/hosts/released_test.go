@@ -8,7 +8,10 @@ package hosts
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
+	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/member"
@@ -126,4 +129,79 @@ func (n *newcomer) upgradeRestoredPair() {
 	if found := n.setAside(); found != nil {
 		n.Errorf("the release's discard has left %q", found)
 	}
+}
+
+// TestRepositoryOfTheNewestRelease upgrades one member at a time, while primaries of both versions archive in turn. This version
+// must verify the release's backup meanwhile, restore it through the segments of both, and continue its chain of incremental backups.
+func TestRepositoryOfTheNewestRelease(t *testing.T) {
+	fixture.EachEngine(t, newNewcomer, (*newcomer).continueRepository)
+}
+
+func (n *newcomer) continueRepository() {
+	if !n.IsOpenGauss() {
+		fixture.Programs(n, "pgbackrest")
+	}
+	_, current := n.installNewestRelease()
+	n.writeFiles("")
+	n.addDirectoryRepository()
+	n.addKeys("server: {parameters: {archive_timeout: 20}}")
+	n.start()
+	n.query("CREATE TABLE steps AS SELECT 1 AS n")
+	primary := n.awaitFullRedundancy()
+	n.enter(primary, "gausskit backup")
+	released := n.awaitEndOfBackups(1).Backups
+
+	rows := "1"
+	archive := func(row int) {
+		n.query(fmt.Sprintf("INSERT INTO steps VALUES (%d)", row))
+		rows += fmt.Sprint(" ", row)
+		n.query("SELECT pg_switch_" + n.Engine.WAL() + "()")
+		n.awaitRecoveryPoint()
+	}
+	upgrade := func(h *host) {
+		n.Restart(h)
+		n.healthy(n.Hosts...)
+	}
+	archive(2)
+	n.install(current)
+	standbys := n.Others(primary)
+	upgrade(standbys[0])
+	archive(3)
+	n.Expect(standbys[0], 0, "found no damage", "backup", "verify")
+	n.enter(primary, "gausskit switchover "+standbys[0].Name)
+	archive(4)
+	n.enter(primary, "gausskit switchover "+standbys[1].Name)
+	archive(5) // by the release again
+	upgrade(primary)
+	upgrade(standbys[1])
+	tables := n.ChangeTables()
+	archive(6)
+	target, want := n.query("SELECT now()"), rows
+	n.archiveWithoutAManager(standbys[1])
+
+	n.enter(n.awaitFullRedundancy(), "gausskit backup")
+	all := n.awaitBackups(len(released) + 1).Backups
+	if last := all[len(all)-1]; last.Full || all[0].Label != released[0].Label {
+		n.Errorf("the backups are %+v, want those of the release and an incremental one", all)
+	}
+	n.Expect(n.standby(), 0, "found no damage", "backup", "verify")
+	n.Expect(primary, 0, "", "restore", "--to", target, "--backup", released[len(released)-1].Label, "--yes", "--timeout="+n.Timeout.String())
+	n.hasSteps(want)
+	n.ExpectTables(tables)
+}
+
+// archiveWithoutAManager checks that a primary's server archives a segment while its manager is being replaced.
+func (n *newcomer) archiveWithoutAManager(primary *host) {
+	n.enter(primary, "gausskit pause")
+	n.Stop(syscall.SIGUSR1, primary)
+	sql := n.SQL(primary)
+	_, err := sql("orders", "INSERT INTO steps VALUES (0)")
+	n.Must(err)
+	segment, err := sql("orders", strings.ReplaceAll("SELECT pg_WALfile_name(pg_switch_WAL())", "WAL", n.Engine.WAL()))
+	n.Must(err)
+	n.Until("the segment "+segment+" in the repository", func() bool {
+		return n.MustRun(exec.CommandContext(n.Context(), "find", n.Path("backup"), "-ignore_readdir_race", "-name", segment+"*")) != ""
+	})
+	n.Start(primary)
+	n.enter(n.awaitFullRedundancy(), "gausskit resume")
 }

@@ -90,6 +90,19 @@ func (b *backedUp) startWriter(table string) {
 	b.writer = b.StartWriter("the application", b.Table(b.app, table), 100*time.Millisecond, 2*time.Second)
 }
 
+// timeUnderWrites runs a command that must succeed, and logs its duration and the longest gap between the writer's commits.
+func (b *backedUp) timeUnderWrites(h *host, want, command string, args ...string) {
+	b.Helper()
+	b.writer.AwaitCommit()
+	b.writer.Gaps.Mark()
+	began := b.Now()
+	b.Expect(h, 0, want, append([]string{command}, args...)...)
+	took := b.Now() - began
+	b.writer.AwaitCommit()
+	gap, commits := b.writer.Blocked()
+	b.Note("RESULT gausskit %s took %.1f s, with %d commits and a longest gap of %.2f s", command, took.Seconds(), commits, gap.Seconds())
+}
+
 // moment is the content of the database at a whole second.
 type moment struct {
 	at     time.Time
@@ -270,8 +283,9 @@ func TestRealPoolRepository(t *testing.T) {
 	p.boot(first)
 	p.sharedPrimary(first, 1)
 	p.Must(b.db.Change(p.SQL(second), 2))
-	p.Expect(second, 0, "backed up", "backup")
+	b.timeUnderWrites(second, "backed up", "backup")
 	p.Note("the backups are %+v", b.ownBackups(second))
+	b.timeUnderWrites(second, second.Name+" passed", "verify", "--database", "orders")
 	want := b.chooseSecond(second, 3)
 	p.Expect(second, 3, "empty volume groups", "restore", "--to", want.target(), "--yes")
 	p.PowerOff(p.Hosts...)
