@@ -38,6 +38,21 @@ func scope() []target {
 		{"internal/data/history", []string{"*.go"}},
 		{"internal/data/custody", []string{"*.go"}},
 		{"internal/data/gate", []string{"*.go"}},
+		{"internal/backup/repository", []string{
+			// What expires.
+			"retention.go:NeededFulls", "retention.go:isFuture", "policy.go:Outlived", "policy.go:created", "overlap.go:Expendable", "catalog.go:usable",
+			// Which archive and backup serve a time.
+			"choose.go:startsFrom", "choose.go:reachedFrom", "choose.go:[Cc]hoose", "choose.go:checkReadable", "choose.go:incompleteFor", "choose.go:precedesUpgrade",
+			"overlap.go:writes", "overlap.go:interruptionBy", "overlap.go:checkUninterrupted", "overlap.go:has",
+		}},
+		{"internal/backup/upkeep", []string{"decide.go:allowsExpiry", "decide.go:verifiedState"}},
+		// Which of two segments belongs in the archive.
+		{"internal/backup/archiver", []string{"judge.go"}},
+		// The restore in place.
+		{"internal/backup/inplace", []string{"decide.go", "journal.go:asideOf", "journal.go:after", "agent.go:hold", "agent.go:move", "agent.go:discard"}},
+		// Two hosts.
+		{"internal/pair", []string{"clocks.go", "decide.go", "ended.go", "rank.go", "voter.go"}},
+		{"ha/member", []string{"store_pair_attempt.go:begin", "store_pair_attempt.go:pass", "store_pair_attempt.go:powerOf", "store_pair_attempt.go:proceed"}},
 	}
 }
 
