@@ -112,12 +112,14 @@ func (v *adviser) backups() {
 	name := v.alarm.Member
 	switch v.alarm.Code {
 	case AlarmArchiveFailing:
+		v.closeInheritedGap()
 		v.offer(step(RemedyRepair, name, "Read the error of archive_command in the server's log on %s, and repair the archive. Never delete WAL files by hand.", name))
 		v.offerOn(terms{requires: "the archive has a gap that cannot be filled"}, v.onPrimary("backup"))
 	case AlarmBackupUnusable:
 		v.offer(step(RemedyRepair, "", "Fix the cause that backup-verify.log names, in the run directory of the host that ran the verification. "+
 			"After a wrong page checksum, repair the primary's data, and take a new backup."), runOn("", "backup", "verify"))
 	case "backup-failed":
+		v.turnArchivingOn()
 		v.offer(step(RemedyRepair, name, "Correct the repository, its credentials or backup.run. The manager's log on %s has the tool's output.", name))
 		v.offerOn(terms{requires: "the repository has lost its backups"}, v.onPrimary("backup", "--start-over"))
 	case "archive-not-owned":

@@ -21,8 +21,7 @@ func (a *Archive) CheckPresent(ctx context.Context, recorded ha.Backups) error {
 	case len(lost) > 1 && !a.Exists: // a backup has written below the mount point after the share was lost
 		err = repository.Absent("archive " + a.Name)
 	case len(lost) > 0:
-		err = fmt.Errorf("%w %s, so it cannot be used; find out what deletes files there, such as a lifecycle rule, "+
-			"and then put them back, or run gausskit backup --start-over on the primary's host", ErrLostFiles, strings.Join(lost, " and "))
+		err = fmt.Errorf("%w %s, so it cannot be used", ErrLostFiles, strings.Join(lost, " and "))
 	case a.Err != nil:
 		err = a.Err
 	default:
@@ -36,8 +35,7 @@ func (a *Archive) CheckPresent(ctx context.Context, recorded ha.Backups) error {
 
 // NotOwned returns an error that matches [ErrNotOwned].
 func (a *Archive) NotOwned() error {
-	return InRepository(a.Setup, fmt.Errorf("the archive %s %w (%.100s), so this cluster writes nothing to it; "+
-		"if this is a clone, change or remove backupRepository; if those hosts are gone for good, run gausskit backup --take-over on the primary's host",
+	return InRepository(a.Setup, fmt.Errorf("the archive %s %w (%.100s), so this cluster writes nothing to it",
 		a.Name, ErrNotOwned, strings.Join(a.Owners, ", ")))
 }
 

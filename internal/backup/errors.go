@@ -36,5 +36,5 @@ func InRepository(s repository.Setup, err error) error {
 var (
 	ErrNotOwned     = errors.New("belongs to other hosts")
 	ErrLostFiles    = errors.New("the archive has lost")
-	ErrArchivingOff = errors.New("the server does not archive WAL yet; reload every member, and run gausskit restart --pending --primary")
+	ErrArchivingOff = errors.New("the server does not archive WAL yet, because archive_mode changes only with a restart")
 )

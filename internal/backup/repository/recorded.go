@@ -37,6 +37,5 @@ var ErrAbsent = errors.New("this member does not find the cluster's backups ther
 
 // Absent returns an error that matches [ErrAbsent], and names the missing backup or archive.
 func Absent(what string) error {
-	return fmt.Errorf("%w: %s is missing; "+
-		"mount the shared directory or, if the backups are lost, run gausskit backup --start-over on the primary's host", ErrAbsent, what)
+	return fmt.Errorf("%w: %s is missing, so the shared directory is not mounted, or the backups are lost", ErrAbsent, what)
 }

@@ -100,12 +100,12 @@ func (r Records) leftBehind() string {
 		}
 		hint := ""
 		if f.Held {
-			hint = "Its rejoin was held. "
+			hint = "; its rejoin was held"
 		} else if f.SystemID != end.Source {
-			hint = "The backup is not of that database, so check that setup.restore reads its repository, and not an older one. "
+			hint = "; the backup is not of that database, so check that setup.restore reads its repository, and not an older one"
 		}
-		return fmt.Sprintf("the restore lacks commits that are in %s: it ended at %s, but that database has a commit at %s. %s"+
-			"To keep them, undo the restore with gausskit set-aside --undo; to accept their loss, delete that directory", f.Dir, end.RestoreEnd, f.LastCommit, hint)
+		return fmt.Sprintf("the restore lacks commits that are in %s: it ended at %s, but that database has a commit at %s%s",
+			f.Dir, end.RestoreEnd, f.LastCommit, hint)
 	}
 	return ""
 }

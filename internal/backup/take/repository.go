@@ -53,6 +53,9 @@ func toRepository(ctx context.Context, m *backup.Member, out io.Writer, args []s
 	}
 	owners := a.NextOwners(a.Setup.Member, &status)
 	needs, err := a.Prepare(ctx)
+	if errors.Is(err, backup.ErrArchivingOff) {
+		return fmt.Errorf("%w; reload every member, and run gausskit restart --pending --primary", err)
+	}
 	if err != nil {
 		return err
 	}
@@ -76,12 +79,12 @@ func toRepository(ctx context.Context, m *backup.Member, out io.Writer, args []s
 // admit refuses a backup to an archive that is absent, damaged or not the member's, unless the arguments provide for that.
 func admit(ctx context.Context, a *backup.Archive, out io.Writer, recorded ha.Backups, args []string) error {
 	if !a.IsOwnedBy(a.Setup.Member) && !slices.Contains(args, takeOver) {
-		return backup.Refusal(a.NotOwned())
+		return notOwned(a)
 	}
 	err := a.CheckPresent(ctx, recorded)
 	if errors.Is(err, backup.ErrLostFiles) || errors.Is(err, repository.ErrAbsent) {
 		if !slices.Contains(args, startOver) {
-			return backup.Refusal(err)
+			return backup.Refusal(fmt.Errorf("%w; if the files cannot be brought back, run gausskit backup %s", err, startOver))
 		}
 		err = repair(ctx, a, out)
 	}
@@ -89,10 +92,15 @@ func admit(ctx context.Context, a *backup.Archive, out io.Writer, recorded ha.Ba
 	case err != nil || a.IsOwnedBy(a.Setup.Member):
 		return err
 	case !slices.Contains(args, takeOver): // the repair has revealed the owners
-		return backup.Refusal(a.NotOwned())
+		return notOwned(a)
 	}
 	fmt.Fprintf(out, "taking the archive over from %s\n", strings.Join(a.Owners, ", "))
 	return a.SetOwners(ctx, a.Setup.Member.Addresses())
+}
+
+func notOwned(a *backup.Archive) error {
+	return backup.Refusal(fmt.Errorf("%w; if this is a clone, change or remove backupRepository; if those hosts are gone for good, run gausskit backup %s",
+		a.NotOwned(), takeOver))
 }
 
 // To takes a backup in an archive. The caller must hold [backup.Member.Lock].

@@ -74,8 +74,7 @@ func futureWarning(a repository.Archive, now time.Time) string {
 	if len(future) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("backup %s is dated %s, which is in the future, so a restore to a time cannot use it; "+
-		"correct the clocks, and then run gausskit backup --drop-future on the primary's host",
+	return fmt.Sprintf("backup %s is dated %s, which is in the future, so a restore to a time cannot use it",
 		future[0].Label, future[0].End.UTC().Format(repository.TimeLayout))
 }
 

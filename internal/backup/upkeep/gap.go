@@ -68,8 +68,8 @@ func gapWarning(dir string, lastBackup int64) string {
 	if len(needed) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the WAL archive has a gap from %s to %s, which this member could not archive as the primary, so no backup can be restored past it; "+
-		"repair the archive, or run gausskit backup. The segments are in %s", needed[0], needed[len(needed)-1], dir)
+	return fmt.Sprintf("the WAL archive has a gap from %s to %s, which this member could not archive as the primary, so no backup can be restored past it. "+
+		"The segments are in %s", needed[0], needed[len(needed)-1], dir)
 }
 
 // inheritedGapWarning describes the first gap in a [restore.GapDir] that is newer than the last backup, or returns "".
@@ -78,6 +78,6 @@ func inheritedGapWarning(dir string, lastBackup int64) string {
 	if len(gaps) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the WAL archive has a gap up to %s, which a former primary has not archived, so no backup can be restored past it; "+
-		"start that member with its data, or run gausskit backup. The gap is recorded in %s", gaps[0], dir)
+	return fmt.Sprintf("the WAL archive has a gap up to %s, which a former primary has not archived, so no backup can be restored past it. "+
+		"The gap is recorded in %s", gaps[0], dir)
 }

@@ -310,7 +310,7 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "archive-not-owned",
-		messages: []string{"the archive … belongs to other hosts (…), so this cluster writes nothing to it; …"},
+		messages: []string{"the archive … belongs to other hosts (…), so this cluster writes nothing to it"},
 		do: "On a clone, set another `backupRepository.location`, or remove that block. If this cluster has replaced the hosts in the message, " +
 			"run `gausskit backup --take-over` on the primary's host.",
 	},
@@ -322,7 +322,7 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "archive-damaged",
-		messages: []string{"the archive has lost …, so it cannot be used; …"},
+		messages: []string{"the archive has lost …, so it cannot be used"},
 		do: "Remove the lifecycle rule or the job that deletes files in the repository. Then put the files back, or run `gausskit backup --start-over` " +
 			"on the primary's host, which creates them again and takes a full backup. An encrypted archive needs a new `location` instead.",
 	},
@@ -334,7 +334,7 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "backup-in-future",
-		messages: []string{"backup … is dated …, which is in the future, so a restore to a time cannot use it; …"},
+		messages: []string{"backup … is dated …, which is in the future, so a restore to a time cannot use it"},
 		do: "Check the date on every host. If it is right, run `gausskit backup --drop-future` on the primary's host, which takes a full backup and " +
 			"then deletes those from the future. If the clocks are behind, correct them instead.",
 	},

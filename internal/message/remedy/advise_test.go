@@ -94,6 +94,18 @@ func TestAdviceFitsTheCause(t *testing.T) {
 	}
 }
 
+func TestRestartForArchivingIsOfferedOnlyIfPending(t *testing.T) {
+	for _, pending := range []bool{false, true} {
+		c := healthy()
+		c.Members[0].Status.PendingRestart = pending
+		c.Members[0].Status.Warnings = c.Members[0].Status.Warnings.With("backup-failed", "the server does not archive WAL yet")
+		advice := ha.StatusOf("shop", c).Advice
+		if got := slices.ContainsFunc(advice, func(r ha.Remedy) bool { return strings.Contains(r.Text, "restart --pending --primary") }); got != pending {
+			t.Errorf("with a pending restart: %t, the advice %+v offers the restart: %t", pending, advice, got)
+		}
+	}
+}
+
 func TestNoRequestIsOfferedWhileTheStoreIsUnreachable(t *testing.T) {
 	c := healthy()
 	c.Pause, c.PauseRev = ha.Pause{Automatic: true, Reason: "too many failovers"}, 1
