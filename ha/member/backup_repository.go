@@ -137,13 +137,13 @@ func (k *checker) rclone() {
 }
 
 // repositoryWarnings reports a tool or credentials that this host lacks, and a tool that is too old.
-func (c *Config) repositoryWarnings() []*Problem {
+func repositoryWarnings(m *backup.Member, file *origin) []*Problem {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	s, err := c.backups().Own().Open(ctx)
+	s, err := m.Own().Open(ctx)
 	if err == nil {
 		if err := s.CheckRelease(ctx, s.ServerMajor(ctx)); err != nil {
-			return []*Problem{c.origin.problem(repositoryKey, "%v", err)}
+			return []*Problem{file.problem(repositoryKey, "%v", err)}
 		}
 	}
 	if p, ok := errors.AsType[*Problem](err); ok && strings.HasPrefix(p.Key, repositoryKey) {

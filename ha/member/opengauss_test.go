@@ -112,8 +112,10 @@ func TestSharedStorageFile(t *testing.T) {
 
 func TestCheckOfOpenGauss(t *testing.T) {
 	empty, existing := "/nonexistent/data", t.TempDir()
-	if err := os.WriteFile(filepath.Join(existing, "PG_VERSION"), nil, 0o600); err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"PG_VERSION", "postgresql.conf"} {
+		if err := os.WriteFile(filepath.Join(existing, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 	const group = "settings: {arbitration: dcf}"
 	for _, tt := range []struct{ dir, password, more, want string }{

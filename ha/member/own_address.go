@@ -22,7 +22,7 @@ func (c *Config) HostWarnings() []*Problem {
 	}
 	list = append(list, c.clusterNameCheck().warnings()...)
 	if c.hasRepository() && !c.Witness {
-		list = append(list, c.repositoryWarnings()...)
+		list = append(list, repositoryWarnings(c.backups(), c.origin)...)
 	}
 	return list
 }

@@ -64,7 +64,7 @@ func (c *Config) restore() (out ha.Restore, err error) {
 		source, target := c.sourceRepository(), r.target()
 		target.InPlace = c.inPlace
 		out.Run = []string{source.Member.Engine.Traits().Tool}
-		out.Choose = func(ctx context.Context) ([]string, string, []string, error) { return source.Choose(ctx, target) }
+		out.Choose = source.Chooser(target)
 	}
 	if c.restores() {
 		out.Limit, out.Env = cmp.Or(out.Limit, DefaultCopyLimit), c.about()

@@ -197,3 +197,8 @@ func (r Access) WALCommand(ctx context.Context) (command string, env []string, e
 	command, env, err = s.WALCommand(ctx)
 	return command, env, InRepository(s, err)
 }
+
+// Chooser returns [Access.Choose] for one target, as [ha.Restore].Choose needs it.
+func (r Access) Chooser(t repository.Target) func(context.Context) ([]string, string, []string, error) {
+	return func(ctx context.Context) ([]string, string, []string, error) { return r.Choose(ctx, t) }
+}
