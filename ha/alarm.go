@@ -50,6 +50,9 @@ type Alarm struct {
 	// Unlike Text, it has no details, and does not name the gausskit command. For a code that this
 	// release does not know, such as one of your own, it is the same as Text.
 	Condition string `json:"condition,omitempty"`
+	// Unless is set on an alarm about blocked writes if a server that does not report may still commit. It is
+	// the condition under which it does, such as "m1 is only cut off from the store". Text contains it too.
+	Unless string `json:"unless,omitempty"`
 }
 
 // condition returns the value of the field Condition.

@@ -119,7 +119,7 @@ func (g *GroupReport) alarms(l *alarmList, starting bool, unless string) {
 	switch {
 	case g == nil, g.Minority == nil && starting:
 	case g.Minority == nil && !g.Majority:
-		l.add(AlarmMajorityLost, "%s%s: the group has lost its majority", blockedText, unless)
+		l.add(AlarmMajorityLost, "%s: the group has lost its majority", blockedUnless(unless)).Unless = unless
 	case g.Minority == nil:
 	case g.Minority.Founding && g.Minority.Step != MinorityDone:
 		l.add(AlarmGroupCopying, "the group is being set up: only %s has the data until it has been copied to a majority", g.Minority.Survivor)

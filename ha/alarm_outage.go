@@ -36,7 +36,8 @@ func (s *ClusterStatus) writeAlarms(l *alarmList) {
 	case s.starting():
 		l.add(AlarmStarting, "%s", s.startingText())
 	case s.Primary == "" && !s.servedByStandbys():
-		a := l.add(AlarmNoPrimary, "%s%s: there is no primary%s", blockedText, s.unlessCutOff(), s.noPrimaryCause())
+		a := l.add(AlarmNoPrimary, "%s: there is no primary%s", blockedUnless(s.unlessCutOff()), s.noPrimaryCause())
+		a.Unless = s.unlessCutOff()
 		a.Since, a.ProblemCode = s.noPrimarySince(), s.stuckVoter().problemCode()
 		a.Severity = a.Code.severityWhen(s.Reign.handsOver() && s.Reign.Released && s.withinGrace())
 	case holder != nil:
@@ -52,6 +53,7 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 	text := ""
 	since := own.Since
 	problem := ""
+	unless := ""
 	planned := false
 	switch {
 	case m.Stale && m.SilentSince.IsZero() && m.Status.State == StatePrimary:
@@ -65,7 +67,8 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 			problem = m.Status.problemCode()
 		}
 	case !m.SilentSince.IsZero() && !s.servedByStandbys() && s.unlessCutOff() != "":
-		text, since = fmt.Sprintf("%s%s: primary %s has stopped renewing its lease", blockedText, s.unlessCutOff(), m.Name), m.SilentSince
+		unless = s.unlessCutOff()
+		text, since = fmt.Sprintf("%s: primary %s has stopped renewing its lease", blockedUnless(unless), m.Name), m.SilentSince
 	case !m.SilentSince.IsZero() && !s.servedByStandbys():
 		text, since = fmt.Sprintf("%s, or will be shortly: primary %s has stopped renewing its lease (its host is down, frozen or cut off)",
 			blockedText, m.Name), m.SilentSince
@@ -90,6 +93,7 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 		a.Member = m.Name
 		a.Since = since
 		a.ProblemCode = problem
+		a.Unless = unless
 		a.Severity = a.Code.severityWhen(planned && s.withinGrace())
 	}
 }
@@ -178,13 +182,21 @@ func (s *ClusterStatus) servedByStandbys() bool {
 	return n >= max(s.Settings.Durability.K, 1)
 }
 
-// unlessCutOff returns a clause if the last primary needs no lease, and both it and another member are
+// blockedUnless begins the text of an alarm whose field Unless has the given value.
+func blockedUnless(condition string) string {
+	if condition == "" {
+		return blockedText
+	}
+	return blockedText + ", unless " + condition
+}
+
+// unlessCutOff returns a condition if the last primary needs no lease, and both it and another member are
 // out of sight. They may then be committing on the other side of a network partition.
 func (s *ClusterStatus) unlessCutOff() string {
 	unseen := func(m MemberReport) bool { return !m.Alive || !m.SilentSince.IsZero() }
 	seen := len(slices.DeleteFunc(slices.Clone(s.Members), unseen))
 	if s.Group != nil && seen < len(s.Members) && (s.Group.Majority || 2*seen < len(s.Members)) {
-		return ", unless the members that do not report are only cut off from the store"
+		return "the members that do not report are only cut off from the store"
 	}
 	needsNoLease := s.Reign.Promoted && !s.Reign.Released && (s.Reign.Quorum || s.Reign.FailSafe != nil)
 	if m := s.member(s.Reign.Holder); !needsNoLease || m == nil || !unseen(*m) {
@@ -193,7 +205,7 @@ func (s *ClusterStatus) unlessCutOff() string {
 	if !slices.ContainsFunc(s.Members, func(m MemberReport) bool { return m.Name != s.Reign.Holder && unseen(m) }) {
 		return ""
 	}
-	return fmt.Sprintf(", unless %s is only cut off from the store", s.Reign.Holder)
+	return fmt.Sprintf("%s is only cut off from the store", s.Reign.Holder)
 }
 
 // noPrimarySince returns when a manager first saw the cluster without a primary, if one

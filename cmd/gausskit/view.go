@@ -26,9 +26,9 @@ func (p *program) writeHeading(w io.Writer, s *ha.ClusterStatus) {
 	case alarm.Code == ha.AlarmClusterStopped:
 		state = p.paint(yellow, "stopped"+since(alarm, " "))
 	case blocked && s.Primary != "":
-		state = fmt.Sprintf("primary %s, %s", s.Primary, p.paint(red, "writes are blocked"+since(alarm, " ")+unlessCutOff(s)))
+		state = fmt.Sprintf("primary %s, %s", s.Primary, p.paint(red, "writes are blocked"+since(alarm, " ")+unless(alarm)))
 	case blocked:
-		state = p.paint(red, "no primary, writes are blocked"+since(alarm, " ")+unlessCutOff(s))
+		state = p.paint(red, "no primary, writes are blocked"+since(alarm, " ")+unless(alarm))
 	case s.Source != nil:
 		state = fmt.Sprintf("standby cluster of %s, main standby %s", plain(s.Source.Source.Cluster), p.paint(green, string(s.Source.Main)))
 	case s.Writable:
@@ -48,21 +48,12 @@ func (p *program) writeHeading(w io.Writer, s *ha.ClusterStatus) {
 	fmt.Fprintf(w, "%s: %s%s\n", p.paint(bold, s.Cluster), state, term)
 }
 
-// unlessCutOff qualifies the heading as the alarm about blocked writes is qualified. A primary that needs
-// no lease may still commit if another member is out of sight too.
-func unlessCutOff(s *ha.ClusterStatus) string {
-	r := &s.Reign
-	holder := false
-	others := false
-	for _, m := range s.Members {
-		if !m.Alive || !m.SilentSince.IsZero() {
-			holder, others = holder || m.Name == r.Holder, others || m.Name != r.Holder
-		}
-	}
-	if needsNoLease := r.Promoted && !r.Released && (r.Quorum || r.FailSafe != nil); !needsNoLease || !holder || !others {
+// unless returns the clause that qualifies an alarm about blocked writes, or "".
+func unless(a ha.Alarm) string {
+	if a.Unless == "" {
 		return ""
 	}
-	return fmt.Sprintf(", unless %s is only cut off", r.Holder)
+	return ", unless " + plain(a.Unless)
 }
 
 // since returns the separator followed by a text such as "since 03:12:05". The date is included

@@ -100,6 +100,6 @@ func TestMemberCheckReportsWhatWouldNotWork(t *testing.T) {
 		return l.run("member", "--check", "-c", file)
 	}
 	check("").wants(t, exitUsage, "server.programs: missing")
-	check("server: {programs: " + dir + "}\n").wants(t, exitDone, "would not start on this host")
+	check("server: {programs: "+dir+"}\n").wants(t, exitDone, "would not start on this host")
 	check("fence: {agent: /bin/true, hosts: [{member: m1, options: {ip: a}}]}\n").wants(t, exitUsage, "m3 is missing")
 }

@@ -8,7 +8,6 @@ package hatest
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -34,7 +33,7 @@ func (op *operator) watch() (ha.ClusterStatus, error) {
 		case c.store.down, s.Source != nil:
 		case !blocked:
 			saysYes++
-		case !strings.Contains(alarm.Text, ", unless "): // otherwise it admits that a primary may commit out of its sight
+		case alarm.Unless == "": // otherwise it admits that a primary may commit out of its sight
 			saysNo++
 		}
 	}

@@ -97,9 +97,8 @@ function forest(s) {
   return roots;
 }
 
-// A primary that needs no lease may still commit if another member is out of sight too.
+// A server that does not report may still commit.
 function unlessCutOff(s) {
-  const r = s.reign, unseen = s.members.filter((m) => !m.alive || m.silentSince).map((m) => m.name);
-  const needsNoLease = r.promoted && !r.released && (r.quorum || r.failSafe);
-  return needsNoLease && unseen.includes(r.holder) && unseen.length > 1 ? `, unless ${r.holder} is only cut off` : "";
+  const condition = s.activeAlarms.find((a) => a.unless)?.unless;
+  return condition ? `, unless ${condition}` : "";
 }
