@@ -1,0 +1,163 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build long && linux
+
+package kinds
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
+	"github.com/gausskit/gausskit/sdr"
+	"github.com/gausskit/gausskit/test/testbed"
+)
+
+// A claim is what a status says about writes.
+type claim int
+
+const (
+	noClaim claim = iota
+	accepts
+	blocked
+)
+
+func (v *view) claim() claim {
+	switch {
+	case v.Error != "", slices.ContainsFunc(v.Active, func(a ha.Alarm) bool { return a.Unless != "" }):
+		return noClaim
+	case v.Blocked, v.Source != nil:
+		return blocked
+	}
+	return accepts
+}
+
+// watchClaims compares each site's statement about writes with the ledger, until the test ends.
+func (c *cluster) watchClaims() {
+	for _, s := range c.sites {
+		c.Go(func(ctx context.Context) {
+			last, since := noClaim, c.Now()
+			for ; ctx.Err() == nil; testbed.Wait(ctx, 2*time.Second) {
+				asked := c.Now()
+				v := c.look(ctx, s)
+				if v.claim() != last {
+					last, since = v.claim(), c.Now()
+					continue
+				}
+				acks := slices.DeleteFunc(c.acksSince(since), func(a rowtest.Ack) bool { return c.host(a.Member).site != s })
+				if err := refute(last, rowtest.Interval{From: since, To: asked}, acks, v.Settings.TTL); err != nil && ctx.Err() == nil {
+					c.Errorf("FALSE CLAIM: %v; the alarms are %+v", err, v.Active)
+					since = c.Now()
+				}
+			}
+		})
+	}
+}
+
+// refute compares a claim that the status has made throughout a period with the rows since its beginning. The records can be one
+// lease old, and etcd renews all leases when it elects a leader.
+func refute(said claim, period rowtest.Interval, acks []rowtest.Ack, ttl time.Duration) error {
+	acks = slices.DeleteFunc(acks, func(a rowtest.Ack) bool { return a.When.To > period.To })
+	first, last := period.From, period.From
+	if len(acks) > 0 {
+		first, last = acks[0].When.To, acks[len(acks)-1].When.To
+	}
+	switch {
+	case said == accepts && period.To-last > 2*ttl:
+		return fmt.Errorf("the status says that writes work, but none was acknowledged for %v", period.To-last)
+	case said == blocked && last-first > 2*ttl:
+		return fmt.Errorf("the status says that writes are blocked, but %d were acknowledged in %v", len(acks), last-first)
+	}
+	return nil
+}
+
+// strikePrimary calls a function that takes the primary's host out of service, and compares the outcome with the forecast.
+func (c *cluster) strikePrimary(strike func(*host)) {
+	c.Helper()
+	v, old := c.status(), c.primary()
+	var f ha.FailoverForecast
+	if v.Failover != nil {
+		f = *v.Failover
+	}
+	c.Note("the forecast is %+v", f)
+	if f.Successor != "" && !f.Lossless {
+		c.trial.warning = "the forecast"
+	}
+	strike(old)
+	struck := c.Now()
+	replaced := func() bool { return c.primary() != old }
+	if f.Successor != "" {
+		c.Until("writes on a successor, as the forecast says", replaced)
+		c.Note("%s has replaced %s after %.1f s, of at most %.1f s", c.primary(), old, (c.Now() - struck).Seconds(), f.HostLostSeconds)
+		c.checkLoss()
+		return
+	}
+	if len(members(old.site.hosts)) == 1 {
+		return
+	}
+	c.Until("the time of a failover to pass", func() bool { return replaced() || c.Now() > struck+3*v.Settings.TTL })
+	if replaced() {
+		c.Errorf("FALSE CLAIM: %s was promoted, but the forecast said: %s", c.primary(), f.Obstacle)
+	}
+}
+
+// noteSafeTime records the time before which a failover to the other site is said to lose nothing.
+func (c *cluster) noteSafeTime(standby *site) {
+	var s sdr.Status
+	if err := c.read(c.Context(), standby, &s, "sdr", "query"); err != nil {
+		c.Note("sdr query: %v", err)
+	}
+	if s.Safe.After(c.trial.safe) {
+		c.trial.safe = s.Safe
+	}
+}
+
+// checkLoss compares the missing rows with the warnings, the safe time and the history.
+func (c *cluster) checkLoss() {
+	c.Helper()
+	acks := c.ledger.Snapshot()
+	c.awaitCommit()
+	lost := c.ledger.Compare(acks, c.Rows(c.client(c.primary())))
+	terms := c.newTerms()
+	doubtful := slices.IndexFunc(terms, func(t ha.TermEntry) bool { return t.Loss.Kind != ha.LossSafe })
+	if len(lost) == 0 {
+		if doubtful >= 0 && c.trial.warning == "" {
+			t := terms[doubtful]
+			c.Errorf("FALSE CLAIM: no loss was announced and none occurred, but term %d has the loss %v (%s)", t.Term, t.Loss, t.LossReason)
+		}
+		return
+	}
+	c.Note("%d acknowledged rows are lost; the warning was in %s", len(lost), c.trial.warning)
+	if c.trial.warning == "" {
+		c.Errorf("LOST ROWS: %d acknowledged rows are lost without a warning", len(lost))
+	}
+	if doubtful < 0 {
+		c.Errorf("FALSE CLAIM: %d acknowledged rows are lost, but the history calls all %d new terms safe", len(lost), len(terms))
+	}
+	if at := c.wallTime(lost[0].When.To); at.Before(c.trial.safe) {
+		c.Errorf("FALSE CLAIM: a lost row was acknowledged %v before the safe time", c.trial.safe.Sub(at))
+	}
+}
+
+// newTerms returns the terms in which the primary's site has begun to accept writes during the event.
+func (c *cluster) newTerms() (terms []ha.TermEntry) {
+	c.Await("the history", func() error { return c.read(c.Context(), c.primary().site, &terms, "history") })
+	began := c.wallTime(c.trial.began).UnixNano()
+	return slices.DeleteFunc(terms, func(t ha.TermEntry) bool { return t.Wall < began || t.Main })
+}
+
+// checkOneWriter looks for a row between two rows of another server, which follow each other faster than two changes of primary could.
+func (c *cluster) checkOneWriter() {
+	c.Helper()
+	acks := c.acksSince(c.trial.began)
+	for i := 2; i < len(acks); i++ {
+		before, between, after := acks[i-2], acks[i-1], acks[i]
+		if before.Member == after.Member && between.Member != after.Member && after.When.To-before.When.From < time.Second {
+			c.Fatalf("TWO WRITERS: %s and %s both acknowledged rows at %.2f s", after.Member, between.Member, between.When.To.Seconds())
+		}
+	}
+}
