@@ -88,10 +88,8 @@ func choiceFailedText(chosen MemberID) string {
 }
 
 // promotedDataText describes a member that has the data of a promoted cluster, and is configured to follow its former source.
-func promotedDataText(member MemberID, cluster, source string) string {
-	return fmt.Sprintf("%[1]s has the data of a promoted cluster, and standbyOf would make it follow %[2]s and discard its writes. "+
-		`To keep them: stop all managers, remove standbyOf from the member files, run "gausskit forget %[3]s", and start the former primary first. `+
-		"To follow %[2]s: move the data directory of %[1]s away", member, source, cluster)
+func promotedDataText(member MemberID, source string) string {
+	return fmt.Sprintf("%[1]s has the data of a promoted cluster, and standbyOf would make it follow %[2]s and discard its writes", member, source)
 }
 
 // otherDatabaseText describes a member whose database the store no longer names.

@@ -86,7 +86,7 @@ func (v StoreVoters) without(primary MemberID) *FailoverForecast {
 	}
 	text := fmt.Sprintf("without the host of %s, the store would have %d of its %d voters, and no majority", primary, len(left), len(all))
 	if len(all) == 2 {
-		text += `. The loss of either host stops writes until you run "gausskit store recover" and "gausskit failover --force"`
+		text += ". The loss of either host stops writes until an operator recovers the store"
 		return &FailoverForecast{Obstacle: text + "; configure a fence device, or add a member or a witness", Intended: true}
 	}
 	if len(all) < 3 {

@@ -51,7 +51,7 @@ func (r *reviewer) CheckUpstream(ctx context.Context) error {
 	case errors.Is(err, ErrCannotCopy): // force would not make the copy succeed
 		return err
 	case err != nil && (awaited || ctx.Err() != nil):
-		return fmt.Errorf(`cannot check the data of %s before copying it ("gausskit reinit --force %s" copies it unchecked): %w`, source, r.member, err)
+		return fmt.Errorf("cannot check the data of %s before copying it: %w", source, err)
 	case err != nil:
 		r.log.Warn("cannot check the upstream's data; copying it because the reinit is forced", zap.String("upstream", string(source)), zap.Error(err))
 	}

@@ -73,5 +73,5 @@ func (sr *storeRecovery) promotedDataAlarm() string {
 	if sr.c.FollowingRev == 0 {
 		source = sr.in.Self.Source
 	}
-	return promotedDataText(sr.in.Self.Name, sr.in.Self.Cluster, source.Cluster)
+	return promotedDataText(sr.in.Self.Name, source.Cluster)
 }

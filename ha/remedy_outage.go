@@ -322,6 +322,9 @@ func (v *adviser) forceRequires(target MemberID) string {
 
 // storeRecovery advises on a store that was refilled, and cannot show yet which member has the newest data.
 func (v *adviser) storeRecovery() {
+	if v.c.recoveryAlarm() == "" { // the records are complete, so the alarm is about a member's own data
+		v.promotedData()
+	}
 	v.reviveAll()
 	for _, name := range v.c.awaited() {
 		if m := v.c.Member(name); v.c.reported(m) {

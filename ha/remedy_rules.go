@@ -69,6 +69,10 @@ func (v *adviser) advise() {
 		v.wakeManager()
 	case AlarmCrashLoop:
 		v.offer(step(RemedyRepair, name, "Fix the cause that the error names. A changed parameter ends the wait, and applies at the next start of %s.", name))
+		v.offerNewData(name, "the alarm says that its data cannot be started again")
+	case readiness.RejoinBlocked:
+		v.fromManual(readiness.RejoinBlocked)
+		v.offerOn(terms{requires: "the alarm says that the server needs a restart"}, v.restart(name))
 	case AlarmCertificateExpiring, AlarmCertificateExpired:
 		v.renewCertificate()
 	case AlarmUnconfirmedCommits:
@@ -141,6 +145,10 @@ func (v *adviser) memberProblem() {
 	case cause.UpstreamFailed:
 		v.inspect(name)
 		v.reconnect(name)
+		v.offerNewData(name, "the cause cannot be fixed, or you cannot wait for the next attempt")
+	case cause.ActionFailed:
+		v.otherProblem()
+		v.offerNewData(name, "the alarm says that its data cannot be started again")
 	case cause.RestoreLacksCommits:
 		v.offerOn(terms{requires: "you want to keep those commits"},
 			step(RemedyRepair, "", "Stop all managers, and run the next step on every host."), runOn(name, "set-aside", "--undo"))
@@ -169,6 +177,13 @@ func (v *adviser) otherProblem() {
 	v.fromManual(v.alarm.ProblemCode)
 	if len(v.found) == before {
 		v.inspect(v.alarm.Member)
+	}
+}
+
+// offerNewData offers a copy that skips the checks of a rejoin, if the cluster has a working primary to copy.
+func (v *adviser) offerNewData(name MemberID, requires string) {
+	if v.s.Writable && !v.s.primaryStale() {
+		v.offerReinit(name, terms{requires: requires, loses: fmt.Sprintf("the commits that only %s has", name)})
 	}
 }
 

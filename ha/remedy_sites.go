@@ -98,3 +98,17 @@ func (v *adviser) siteProblem() {
 		v.otherProblem()
 	}
 }
+
+// promotedData advises on members that have a promoted cluster's data, and are configured to follow its former source.
+func (v *adviser) promotedData() {
+	for _, name := range v.c.namesOf(func(m *Member) bool {
+		return m.Alive() && m.Status.State == StateFenced && m.warns(AlarmStoreRecovery)
+	}) {
+		v.offerOn(terms{requires: "this site should keep its writes"},
+			step(RemedyRepair, "", "Stop all managers, and remove standbyOf from the member files."),
+			runOn("", "forget", v.s.Cluster),
+			step(RemedyStart, "", "Start the former primary first, and then the other members."))
+		v.offerOn(terms{requires: "this site should follow the other", loses: fmt.Sprintf("the writes that only %s has", name)},
+			step(RemedyRepair, name, "Move the data directory of %s away.", name))
+	}
+}

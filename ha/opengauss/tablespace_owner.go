@@ -80,8 +80,7 @@ func (rl *relationList) checkListed(spec ha.RejoinSpec, s gsdata.Spaces) error {
 		rl.log.Warn("cannot list the upstream's tablespaces, so the build does not check their directories for the files of other instances", zap.Error(s.Unlisted))
 		return nil
 	}
-	return fmt.Errorf(`cannot list the tablespaces of upstream %s, whose directories a full build would empty on this host; `+
-		`fix the login, or run "gausskit reinit %s" to build anyway: %w`, spec.Upstream.Member, rl.cfg.Member, s.Unlisted)
+	return fmt.Errorf("cannot list the tablespaces of upstream %s, whose directories a full build would empty on this host: %w", spec.Upstream.Member, s.Unlisted)
 }
 
 // ownRelations returns the tablespace and file node of the current database's relations; see tablespace.Relations.

@@ -79,7 +79,7 @@ func (s *spoiledCopies) note(unsafe []uint32, now time.Time) error {
 		return fmt.Errorf("the copy must be repeated, because %s, while it ran (OIDs %v)", cause, unsafe)
 	}
 	s.until = now.Add(firstPause << min(s.count-attempts, doublings))
-	s.refusal = fmt.Errorf("%w: during %d copies in a row, %s (OIDs %v); suspend those commands and run gausskit reinit, or wait for the next attempt at %s",
+	s.refusal = fmt.Errorf("%w: during %d copies in a row, %s (OIDs %v); suspend those commands before the next attempt at %s",
 		ha.ErrCannotCopy, s.count, cause, unsafe, s.until.UTC().Format(time.RFC3339))
 	return s.refusal
 }

@@ -48,8 +48,7 @@ func (mc *managedConfig) checkSocket(srv server) error {
 		return nil
 	}
 	if _, err := os.Lstat(mc.cfg.socketPath()); errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("the server's socket %s was deleted, so local clients and the next manager cannot connect; run gausskit restart %s",
-			mc.cfg.socketPath(), mc.cfg.Member)
+		return fmt.Errorf("the server's socket %s was deleted, so local clients and the next manager cannot connect; it needs a restart", mc.cfg.socketPath())
 	}
 	return nil
 }

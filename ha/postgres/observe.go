@@ -489,7 +489,7 @@ func (mo *monitor) observeShutdown(c pgdata.Control, o *ha.Observation) error {
 	if _, raised := o.Warnings.Get(ha.AlarmFilesMissing); err != nil && !raised {
 		o.Warnings = o.Warnings.With(ha.AlarmFilesMissing,
 			fmt.Sprintf("the WAL lacks the last checkpoint at %v, as when the WAL directory is older than the data directory, "+
-				"so the server cannot start; mount the matching volume, or replace this member's data as gausskit explain files-missing describes", c.Checkpoint))
+				"so the server cannot start", c.Checkpoint))
 	}
 	if o.Running {
 		return nil

@@ -144,7 +144,7 @@ func (f rejoinFacts) check() error {
 		return fmt.Errorf("the server would not start again: %s", strings.Join(missing, "; "))
 	}
 	if f.noHints {
-		return errors.New("the server runs without wal_log_hints, so a rejoin needs a full copy instead of a rewind; restart it with gausskit restart")
+		return errors.New("the server runs without wal_log_hints, so a rejoin needs a full copy instead of a rewind; it needs a restart")
 	}
 	return nil
 }

@@ -430,8 +430,7 @@ func (la *launcher) startFailure(ctx context.Context, exit error, logBegin int64
 		return fmt.Errorf("%w: %w", failure, errNotDataRelated)
 	}
 	if strings.Contains(text, "could not locate a valid checkpoint record") {
-		return fmt.Errorf("%w; this data cannot be started again, so once another member is the primary and has the rows that you need, run gausskit reinit %s",
-			failure, la.cfg.Member)
+		return fmt.Errorf("%w; this data cannot be started again", failure)
 	}
 	return failure
 }

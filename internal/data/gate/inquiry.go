@@ -165,7 +165,7 @@ func (q *Inquiry) Traced(ctx context.Context, t Traces) error {
 		return nil
 	}
 	q.facts.Checked &^= custody.SourceReset | custody.OutsideStart
-	return fmt.Errorf(`cannot check how %s was started; the rejoin is retried, and "gausskit reinit %s" skips this check: %w`, q.upstream, q.member, t.Failure)
+	return fmt.Errorf("cannot check how %s was started; the rejoin is retried: %w", q.upstream, t.Failure)
 }
 
 // predatesCluster reports whether the WAL has a commit on the timeline of the cluster's first term, from before that

@@ -112,7 +112,7 @@ func (p *Pacer) Note(a Attempt, err error, took time.Duration, now time.Time) er
 
 func (p *Pacer) refusal() error {
 	// The time comes first, because the text of an alarm is cut off when it is long.
-	err := fmt.Errorf("the copy has failed, and is repeated at %s, or by gausskit reinit: %w", p.until.UTC().Format(time.RFC3339), p.failure)
+	err := fmt.Errorf("the copy has failed, and is repeated at %s: %w", p.until.UTC().Format(time.RFC3339), p.failure)
 	if isLasting(p.failure) && !errors.Is(err, ha.ErrCannotCopy) {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 	}

@@ -136,7 +136,7 @@ func (d *Dir) checkMarks() error {
 		if err != nil {
 			location = d.Path(path.Dir(space))
 		}
-		return fmt.Errorf("the tablespace in %s %s the data directory; mount the matching volume, or replace this member's data as gausskit explain files-missing describes", location, how)
+		return fmt.Errorf("the tablespace in %s %s the data directory", location, how)
 	}
 	return nil
 }
