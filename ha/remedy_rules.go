@@ -69,7 +69,6 @@ func (v *adviser) advise() {
 		v.wakeManager()
 	case AlarmCrashLoop:
 		v.offer(step(RemedyRepair, name, "Fix the cause that the error names. A changed parameter ends the wait, and applies at the next start of %s.", name))
-		v.offerNewData(name, "the alarm says that its data cannot be started again")
 	case readiness.RejoinBlocked:
 		v.fromManual(readiness.RejoinBlocked)
 		v.offerOn(terms{requires: "the alarm says that the server needs a restart"}, v.restart(name))
@@ -145,10 +144,7 @@ func (v *adviser) memberProblem() {
 	case cause.UpstreamFailed:
 		v.inspect(name)
 		v.reconnect(name)
-		v.offerNewData(name, "the cause cannot be fixed, or you cannot wait for the next attempt")
-	case cause.ActionFailed:
-		v.otherProblem()
-		v.offerNewData(name, "the alarm says that its data cannot be started again")
+		v.offerNewData(name)
 	case cause.RestoreLacksCommits:
 		v.offerOn(terms{requires: "you want to keep those commits"},
 			step(RemedyRepair, "", "Stop all managers, and run the next step on every host."), runOn(name, "set-aside", "--undo"))
@@ -180,10 +176,13 @@ func (v *adviser) otherProblem() {
 	}
 }
 
-// offerNewData offers a copy that skips the checks of a rejoin, if the cluster has a working primary to copy.
-func (v *adviser) offerNewData(name MemberID, requires string) {
-	if v.s.Writable && !v.s.primaryStale() {
-		v.offerReinit(name, terms{requires: requires, loses: fmt.Sprintf("the commits that only %s has", name)})
+// offerNewData offers a copy to a member whose rewind or copy keeps failing. That skips the checks and the pauses of a rejoin.
+func (v *adviser) offerNewData(name MemberID) {
+	if m := v.s.member(name); m != nil && m.Status.getsData() && v.s.Writable && !v.s.primaryStale() {
+		v.offerReinit(name, terms{
+			requires: "you cannot wait for the next attempt, or the same check keeps failing",
+			loses:    fmt.Sprintf("the commits that only %s has", name),
+		})
 	}
 }
 

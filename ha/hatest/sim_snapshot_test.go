@@ -187,9 +187,14 @@ func TestRestoredHostsNeedAnOperator(t *testing.T) {
 							l.failf("the server of %s is stopped, want it running so that its rows can be compared", m.name)
 						}
 					}
-					alarm, _ := l.Records().Member(current.name).Status.Warnings.Get(ha.AlarmStoreRecovery)
-					if l.Primary() != "" || strings.Count(alarm.Text, "failover --force m") != 2 || !strings.Contains(alarm.Text, "--force "+string(current.name)) {
-						l.failf("primary %q and alarm %q, want no primary and both choices", l.Primary(), alarm.Text)
+					var choices []ha.MemberID
+					for _, r := range ha.StatusOf(clusterName, l.Records()).Advice {
+						if o := r.Steps[0].Order; o != nil && o.Kind == ha.OrderFailover && o.Force {
+							choices = append(choices, o.To)
+						}
+					}
+					if l.Primary() != "" || len(choices) != 2 || !slices.Contains(choices, current.name) {
+						l.failf("primary %q and forced failovers to %v, want no primary and both choices", l.Primary(), choices)
 					}
 					chosen := map[string]*member{"current": current, "restored": other}[keep]
 					l.choose(chosen, rows[chosen])

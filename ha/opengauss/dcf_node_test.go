@@ -212,7 +212,8 @@ func (g *managed) loseMajority(w *rowtest.Group) {
 		}
 	}
 	g.status("the loss to be told", func(s ha.ClusterStatus) bool {
-		return !s.Writable && s.Primary == "" && !s.Group.Majority && slices.Contains(s.Alarms(), "writes are blocked: the group has lost its majority; start the missing members, or let one member continue alone with gausskit run-mode") &&
+		return !s.Writable && s.Primary == "" && !s.Group.Majority &&
+			slices.ContainsFunc(s.ActiveAlarms(), func(a ha.Alarm) bool { return a.Code == ha.AlarmMajorityLost }) &&
 			s.Members[lead].Status.Running && s.Members[lead].Status.Group.Alone == 1
 	})
 	// The surviving server exits when it detects the loss, and is restarted. Minority mode is not

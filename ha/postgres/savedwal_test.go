@@ -142,9 +142,12 @@ func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
 	var alarms []ha.Alarm
 	eventually(ctx, t, func() bool { alarms = status().ActiveAlarms(); return slices.ContainsFunc(alarms, held) })
 	s, text := old.onlySavedWAL(ctx, t), alarms[slices.IndexFunc(alarms, held)].Text
-	for _, want := range []string{"gausskit reinit m1", "25 committed transactions", s.Path} {
+	for _, r := range status().Advice {
+		text += "\n" + r.Text
+	}
+	for _, want := range []string{"gausskit reinit", "25 committed transactions", s.Path} {
 		if !strings.Contains(text, want) {
-			t.Errorf("the alarm lacks %q: %s", want, text)
+			t.Errorf("the alarm and its remedies lack %q: %s", want, text)
 		}
 	}
 	eventually(ctx, t, func() bool { has, err := old.Has(ctx, "lost0"); return err == nil && has })

@@ -123,8 +123,8 @@ func TestOutdatedWALDirectoryIsReported(t *testing.T) {
 	if w, _ := m.observe(ctx, t).Warnings.Get(ha.AlarmFilesMissing); !strings.Contains(w.Text, "lacks the last checkpoint") {
 		t.Errorf("the warning is %q, want one about the last checkpoint", w.Text)
 	}
-	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}); err == nil || !strings.Contains(err.Error(), "gausskit reinit m1") {
-		t.Errorf("Start = %v, want an error that names the remedy", err)
+	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}); err == nil || !strings.Contains(err.Error(), "cannot be started again") {
+		t.Errorf("Start = %v, want an error that says that the data is unusable", err)
 	}
 }
 

@@ -180,7 +180,7 @@ func TestYieldedSiteKeepsItsWrites(t *testing.T) {
 	start(l.north)
 	kept := func(name ha.MemberID) bool { return slices.Contains(l.servers.Server(name).Rows(), row) }
 	l.await(l.north, func(st ha.ClusterStatus) bool {
-		return !kept(primary) || strings.Contains(strings.Join(st.Alarms(), "\n"), "sdr start -m disaster_standby")
+		return !kept(primary) || slices.ContainsFunc(st.Advice, func(r ha.Remedy) bool { return strings.Contains(r.Text, "sdr start -m disaster_standby") })
 	})
 	if !kept(primary) {
 		t.Fatal("north discarded the row without a question")

@@ -240,7 +240,9 @@ func (p pair) awaitReason(h *host, reason string) {
 	var out string
 	p.Await("a status that says: "+reason, func() error {
 		out, _ = fixture.Result(p.commandOn(h, "status"))
-		if !strings.Contains(strings.Join(strings.Fields(out), " "), reason) || strings.Contains(out, "run gausskit store recover") {
+		text := strings.Join(strings.Fields(out), " ")
+		hidesLoss := strings.Contains(text, "gausskit store recover") && !strings.Contains(text, "which can lose")
+		if !strings.Contains(text, reason) || hidesLoss {
 			return errors.New(out)
 		}
 		return nil

@@ -122,7 +122,7 @@ func TestMoveToAnotherStore(t *testing.T) {
 
 			move(standbys[0])
 			s.openAdmin(standbys[0])
-			alarm := "start the manager of the former primary"
+			alarm := "has a standby's data and no saved records"
 			if saved {
 				alarm = "Waiting for "
 			} else {
