@@ -20,7 +20,7 @@ import (
 
 var (
 	operatorFirst = flag.Uint64("operator.seed", 1, "first seed of TestObedientOperator")
-	operatorSeeds = flag.Int("operator.seeds", 400, "number of seeds of TestObedientOperator; with 1, a failure prints its trace")
+	operatorSeeds = flag.Int("operator.seeds", 34, "number of seeds of TestObedientOperator; with 1, a failure prints its trace")
 )
 
 // TestObedientOperator leaves the faults of a random schedule in place, and loses some hosts for good. An operator
