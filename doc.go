@@ -28,6 +28,8 @@
 //   - [github.com/gausskit/gausskit/ha/member] builds a complete member from a
 //     configuration file. [github.com/gausskit/gausskit/ha/patroni] writes that file
 //     from Patroni's configuration.
+//   - [github.com/gausskit/gausskit/ha/deploy] creates and changes a cluster on its hosts, from one file.
+//     [github.com/gausskit/gausskit/ha/deploy/deploytest] simulates those hosts.
 //   - [github.com/gausskit/gausskit/ha/upgrade] upgrades the database servers of a cluster.
 //   - [github.com/gausskit/gausskit/ha/httpapi] serves health checks, status and
 //     operator requests over HTTP, for one member or many clusters. Its web page is

@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/guard"
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/deploy/agent"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -55,7 +56,8 @@ type program struct {
 	env     func(string) string
 	screen  screen
 	open    func(context.Context, etcd.Config) (store, error)
-	exec    plan.Executor // runs programs on the hosts of openGauss clusters; nil means ssh
+	exec    plan.Executor   // runs programs on the hosts of openGauss clusters; nil means ssh
+	hosts   agent.Transport // reaches the hosts of a cluster file; nil means ssh
 	options options
 	etcd    etcd.Config   // connection settings for the store, set by program.find
 	lines   *bufio.Reader // the user's input, buffered from the program's standard input

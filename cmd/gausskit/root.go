@@ -42,10 +42,14 @@ func (p *program) root() *cobra.Command {
 	primary := &primaryRequests{program: p}
 	member := &memberRequests{program: p, store: store}
 	cluster := &clusterRequests{program: p}
+	deploy := &deployCommands{program: p}
 	for _, group := range []struct {
 		id, title string
 		commands  []*cobra.Command
 	}{
+		{"deploy", "Set up and change a cluster from one host:", []*cobra.Command{
+			deploy.applyCommand(), deploy.exportCommand(), deploy.uninstallCommand(),
+		}},
 		{"look", "Inspect:", []*cobra.Command{
 			(&discoverCommand{program: p}).command(), p.listCommand(), p.statusCommand(), (&watchCommand{program: p}).command(),
 			p.explainCommand(), (&historyCommand{program: p}).command(), config.showConfigCommand(), p.versionCommand(),
@@ -72,7 +76,7 @@ func (p *program) root() *cobra.Command {
 		{"host", "Run on a member's host:", []*cobra.Command{
 			(&demoCommand{program: p}).command(), (&initCommand{program: p}).command(), (&memberCommand{program: p}).command(),
 			clients.sqlCommand(), (&backupCommands{program: p}).command(), p.setAsideCommand(), p.lintCommand(), p.volumeCommand(),
-			p.supportBundleCommand(),
+			(&supportCommand{deployCommands: deployCommands{program: p}}).command(),
 		}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.id, Title: group.title})
@@ -81,7 +85,7 @@ func (p *program) root() *cobra.Command {
 			root.AddCommand(c)
 		}
 	}
-	root.AddCommand(p.manCommand(), proxyGuardCommand())
+	root.AddCommand(p.manCommand(), proxyGuardCommand(), p.agentCommand())
 	p.registerCompletion(root)
 	return root
 }

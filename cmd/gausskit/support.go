@@ -16,6 +16,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -24,16 +25,28 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/deploy/rollout"
 	"github.com/gausskit/gausskit/internal/message/redact"
 )
 
-func (p *program) supportBundleCommand() *cobra.Command {
-	return &cobra.Command{
+// bundleDir is the directory of all files in a support bundle.
+const bundleDir = "gausskit-support/"
+
+// supportCommand is "gausskit support-bundle".
+type supportCommand struct {
+	deployCommands
+
+	clusterFile, since, until string
+}
+
+func (p *supportCommand) command() *cobra.Command {
+	cmd := &cobra.Command{
 		Use:   "support-bundle [FILE]",
 		Short: "Collect status, history, settings, versions and recent logs, without secrets or rows",
 		Long: "Collect status, history, settings, versions and this host's recent logs in a new tar.gz file. The cluster need not be running.\n" +
+			"With --hosts, collect them over SSH from all hosts of a cluster file.\n" +
 			"Secrets, the arguments of programs, and server messages that can contain statements or rows are omitted. Names and addresses are kept.",
-		Example: "  gausskit support-bundle\n  gausskit support-bundle /tmp/m1.tar.gz",
+		Example: "  gausskit support-bundle\n  gausskit support-bundle /tmp/m1.tar.gz\n  gausskit support-bundle --hosts cluster.yaml --since 2h",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return usage(fmt.Errorf("%s takes one file name, but got %d", cmd.CommandPath(), len(args)))
@@ -41,23 +54,21 @@ func (p *program) supportBundleCommand() *cobra.Command {
 			if err := p.options.complete(cmd, p.env); err != nil {
 				return err
 			}
-			path := cmp.Or(p.options.config, defaultConfig)
-			cfg, err := member.Load(path) // the check in the bundle reports mistakes
-			if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+			during, err := parsePeriod(p.since, p.until, time.Now())
+			if err != nil {
 				return usage(err)
 			}
-			secrets, err := secretsOf(&cfg)
+			collect := p.thisHost
+			if p.clusterFile != "" {
+				collect = p.allHosts
+			}
+			files, err := collect(cmd.Context(), during)
 			if err != nil {
-				return fmt.Errorf("cannot read a secret to remove it from the bundle; run this command as root: %w", err)
+				return err
 			}
 			name := "gausskit-support-" + time.Now().UTC().Format("20060102T150405Z") + ".tar.gz"
 			if len(args) > 0 {
 				name = args[0]
-			}
-			files := p.commandOutputs(cmd.Context(), path, secrets)
-			maps.Copy(files, hostFiles(cmd.Context(), &cfg, secrets))
-			if text, err := json.Marshal(cfg); err == nil {
-				files["member.json"] = secrets.JSON(string(text))
 			}
 			if err := writeArchive(name, files); err != nil {
 				return fmt.Errorf("cannot write the bundle: %w", err)
@@ -65,6 +76,74 @@ func (p *program) supportBundleCommand() *cobra.Command {
 			_, err = fmt.Fprintf(p.out, "wrote %s; read it before you send it\n", name)
 			return err
 		},
+	}
+	cmd.Flags().StringVar(&p.clusterFile, "hosts", "", "collect from all hosts of this cluster `file`")
+	cmd.Flags().StringVar(&p.since, "since", "", "collect the logs from this `time`: "+pastHelp)
+	cmd.Flags().StringVar(&p.until, "until", "", "collect the logs up to this `time`")
+	p.addSSHFlag(cmd)
+	return cmd
+}
+
+func (p *supportCommand) thisHost(ctx context.Context, during period) (map[string]string, error) {
+	path := cmp.Or(p.options.config, defaultConfig)
+	cfg, err := member.Load(path) // the check in the bundle reports mistakes
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return nil, usage(err)
+	}
+	secrets, err := secretsOf(&cfg)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read a secret to remove it from the bundle; run this command as root: %w", err)
+	}
+	files := p.commandOutputs(ctx, path, secrets)
+	maps.Copy(files, hostFiles(ctx, &cfg, secrets, during))
+	if text, err := json.Marshal(cfg); err == nil {
+		files["member.json"] = secrets.JSON(string(text))
+	}
+	return files, nil
+}
+
+// allHosts returns a directory for each host. It fails only if no host answers.
+func (p *supportCommand) allHosts(ctx context.Context, during period) (map[string]string, error) {
+	f, o, err := p.load(p.clusterFile)
+	if err != nil {
+		return nil, err
+	}
+	files, collected := map[string]string{}, 0
+	err = rollout.Bundles(ctx, f, o, during.flags(), func(name string, bundle io.Reader, err error) {
+		if err == nil {
+			err = readArchive(bundle, name, files)
+		}
+		if err != nil {
+			fmt.Fprintf(p.errOut, "warning: %s: %s\n", name, plain(err.Error()))
+			files[name+"/error.txt"] = fmt.Sprintln(err)
+			return
+		}
+		collected++
+	})
+	if err == nil && collected == 0 {
+		err = errors.New("no host has sent a bundle")
+	}
+	return files, err
+}
+
+// readArchive adds the files of a bundle below a directory.
+func readArchive(bundle io.Reader, dir string, files map[string]string) error {
+	unzipped, err := gzip.NewReader(bundle)
+	if err != nil {
+		return err
+	}
+	for entries := tar.NewReader(unzipped); ; {
+		header, err := entries.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		text, err := io.ReadAll(entries)
+		if err != nil {
+			return err
+		}
+		files[dir+"/"+filepath.Base(header.Name)] = string(text)
 	}
 }
 
@@ -105,7 +184,7 @@ func writeArchive(path string, files map[string]string) error {
 	zipper := gzip.NewWriter(&packed)
 	archive := tar.NewWriter(zipper)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		header := tar.Header{Name: "gausskit-support/" + name, Mode: 0o600, Size: int64(len(files[name])), ModTime: time.Now()}
+		header := tar.Header{Name: bundleDir + name, Mode: 0o600, Size: int64(len(files[name])), ModTime: time.Now()}
 		if err := archive.WriteHeader(&header); err != nil {
 			return err
 		}

@@ -70,8 +70,8 @@ func fenceOptions(f *member.Fence) (values []string) {
 	return values
 }
 
-// hostFiles returns the description of this host, and the ends of its logs.
-func hostFiles(ctx context.Context, cfg *member.Config, secrets redact.Secrets) map[string]string {
+// hostFiles returns the description of this host, and the ends of its logs within a period.
+func hostFiles(ctx context.Context, cfg *member.Config, secrets redact.Secrets, during period) map[string]string {
 	host := fmt.Sprintf("%s, %s/%s, %d processors\n", time.Now().Format(time.RFC3339), runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
 	for _, name := range []string{"/etc/os-release", "/proc/version", "/proc/uptime", "/proc/loadavg", "/proc/meminfo", "/proc/sys/kernel/sem"} {
 		if text, err := os.ReadFile(name); err == nil {
@@ -80,7 +80,7 @@ func hostFiles(ctx context.Context, cfg *member.Config, secrets redact.Secrets) 
 	}
 	files := map[string]string{"host.txt": host}
 	add := func(name, path string, clean func(string) string) {
-		text, err := logTail(path)
+		text, err := logTail(path, during)
 		if err == nil {
 			files[name] = clean(text)
 		} else if !errors.Is(err, fs.ErrNotExist) {
@@ -90,12 +90,12 @@ func hostFiles(ctx context.Context, cfg *member.Config, secrets redact.Secrets) 
 	if cfg.Log.File != "" {
 		add("manager.log", cfg.Log.File, secrets.Text)
 	} else {
-		files["manager.log"] = secrets.Text(journal(ctx))
+		files["manager.log"] = secrets.Text(journal(ctx, during))
 	}
 	if store, _ := cfg.EmbeddedConfig(); store.Dir != "" { // the directory does not depend on the secret
 		add("store.log", filepath.Join(store.Dir, "store.log"), secrets.Text)
 	}
-	for i, path := range cfg.ServerLogs() {
+	for i, path := range during.withRotated(cfg.ServerLogs()) {
 		if ext := filepath.Ext(path); ext != ".csv" && ext != ".json" { // their messages cannot be told from statements by line
 			add(fmt.Sprintf("server-%d.log", i+1), path, secrets.ServerLog)
 		}
@@ -103,10 +103,11 @@ func hostFiles(ctx context.Context, cfg *member.Config, secrets redact.Secrets) 
 	return files
 }
 
-func journal(ctx context.Context) string {
+func journal(ctx context.Context, during period) string {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	text, err := exec.CommandContext(ctx, "journalctl", "-u", "gausskit-member", "-n", "10000", "-o", "cat", "--no-pager").CombinedOutput()
+	args := append([]string{"-u", "gausskit-member", "-o", "cat", "--no-pager"}, during.journalFlags()...)
+	text, err := exec.CommandContext(ctx, "journalctl", args...).CombinedOutput()
 	if err != nil {
 		return fmt.Sprintf("%scannot read the journal: %v\n", text, err)
 	}
@@ -114,7 +115,7 @@ func journal(ctx context.Context) string {
 }
 
 // logTail returns the last lines of a file. Root does not follow a link that the server's user could not.
-func logTail(path string) (text string, err error) {
+func logTail(path string, during period) (text string, err error) {
 	const limit = 4 << 20
 	err = privilege.Pin(path, func(pinned string) error {
 		f, err := os.OpenFile(pinned, os.O_RDONLY|syscall.O_NONBLOCK, 0)
@@ -128,6 +129,10 @@ func logTail(path string) (text string, err error) {
 		}
 		if !info.Mode().IsRegular() {
 			return fmt.Errorf("%s is not a regular file", path)
+		}
+		if during != (period{}) {
+			text, err = during.lines(f, 4*limit)
+			return err
 		}
 		start := max(info.Size()-limit, 0)
 		tail, err := io.ReadAll(io.NewSectionReader(f, start, limit))

@@ -6,7 +6,6 @@ package member
 import (
 	"bytes"
 	"cmp"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -46,8 +45,7 @@ func (d *secretsDir) file(name string) string { return filepath.Join(d.path, nam
 // caFile returns the authority's certificate, which is outside the directory so that clients can read it.
 func (d *secretsDir) caFile() string { return filepath.Join(filepath.Dir(d.path), "cluster-ca.crt") }
 
-// randomSecret has a prefix that satisfies openGauss's password policy.
-func randomSecret() (string, error) { return "Gk_" + rand.Text(), nil }
+func randomSecret() (string, error) { return certs.NewPassword(), nil }
 
 // provide generates a secret if it is missing, and makes it private to the server's user.
 func (d *secretsDir) provide(path string, generate func() (string, error)) error {

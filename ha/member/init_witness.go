@@ -4,7 +4,6 @@
 package member
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -58,7 +57,7 @@ func (f *initFile) writeWitness(path string) (Config, error) {
 	if _, err := os.Lstat(f.secrets.file(storeSecretName)); err == nil { // the members use it, even if --tls is missing here
 		secret = storeSecretName
 	}
-	storeDir := filepath.Clean(cmp.Or(f.DataDir, DefaultDataDir)) + ".store"
+	storeDir := f.witnessDir()
 	text := []byte(fileHeading + "\n" + f.witnessText(f.self.Name, secret, storeDir))
 	c, err := parseUnwritten(path, text)
 	if err != nil {

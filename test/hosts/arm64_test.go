@@ -60,7 +60,7 @@ func TestArm64Member(t *testing.T) {
 	n.sees(arm, command+"version", "linux/arm64")
 	n.writeFiles(" --timing careful")
 	n.enter(arm, "echo "+appPassword+" >/etc/gausskit/secrets/app-password")
-	n.enter(arm, n.example(firstPage, "scp"))
+	n.enter(arm, n.example(initPage, "scp"))
 	n.sees(arm, command+"member --check", "member m1")
 	n.Boot(n.Hosts...)
 	n.healthy(n.Hosts...)

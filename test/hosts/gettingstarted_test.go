@@ -107,7 +107,7 @@ func (n *newcomer) metrics(h *host) string {
 	return n.request(http.MethodGet, "https://"+h.Addr+":8008/metrics", "monitor-token", http.StatusOK)
 }
 
-const firstPage = "start/getting-started.md"
+const firstPage, initPage = "start/getting-started.md", "deploy/init.md"
 
 // writeFiles runs gausskit init on all hosts, with additional options.
 func (n *newcomer) writeFiles(options string) {
@@ -116,9 +116,9 @@ func (n *newcomer) writeFiles(options string) {
 	}
 	n.rootCert = n.localize(n.Hosts[0], clusterCA)
 	for i, h := range n.Hosts {
-		n.sees(h, strings.TrimSpace(n.example(firstPage, "gausskit init"))+options, "for member "+h.Name)
+		n.sees(h, strings.TrimSpace(n.example(initPage, "gausskit init"))+options, "for member "+h.Name)
 		if i == 0 {
-			n.enter(h, n.example(firstPage, "scp"))
+			n.enter(h, n.example(initPage, "scp"))
 		}
 	}
 }
@@ -135,11 +135,11 @@ func (n *newcomer) start() {
 // their network, apart from the limit that the manual states: openGauss copies a member without TLS.
 func TestGettingStarted(t *testing.T) { fixture.EachEngine(t, newNewcomer, (*newcomer).getStarted) }
 
-// createPostgres runs the steps of docs/start/getting-started.md.
+// createPostgres runs the steps of docs/deploy/init.md.
 func (n *newcomer) createPostgres() {
 	n.writeFiles("")
 	for _, h := range n.Hosts {
-		if out := n.enter(h, n.example(firstPage, "--check")); strings.Contains(out, "note:") || strings.Contains(out, "warning:") {
+		if out := n.enter(h, n.example(initPage, "--check")); strings.Contains(out, "note:") || strings.Contains(out, "warning:") {
 			n.Errorf("the check of a new file reports %q, want no note or warning", out)
 		}
 	}

@@ -42,7 +42,7 @@ func TestJourney(t *testing.T) {
 	n.addKeys("server: {programs: " + r.older + "}")
 	for _, h := range n.Hosts {
 		n.enter(h, "echo "+appPassword+" > /etc/gausskit/secrets/app-password")
-		n.enter(h, n.example(firstPage, "--check"))
+		n.enter(h, n.example(initPage, "--check"))
 	}
 	n.healthy(n.Hosts...)
 	n.enter(n.awaitFullRedundancy(), fmt.Sprintf(`pgbench -q -i -I dtGvp -s %d "$(gausskit dsn --local -d orders)"`, *journeyScale))

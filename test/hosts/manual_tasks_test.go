@@ -42,7 +42,7 @@ func (r *reader) setUp() (spare *host) {
 	r.writeFiles(" --timing balanced")
 	r.addKeys("server: {programs: " + r.older + "}")
 	for _, h := range r.Hosts {
-		r.enter(h, r.example(firstPage, "--check"))
+		r.enter(h, r.example(initPage, "--check"))
 	}
 	return spare
 }

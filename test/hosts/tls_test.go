@@ -100,23 +100,22 @@ func (n *newcomer) readable(capture func() []byte, want ...string) {
 
 func TestTurnOnTLS(t *testing.T) { fixture.EachEngine(t, newNewcomer, (*newcomer).turnOnTLS) }
 
-// createOpenGauss runs the steps of docs/opengauss/setup.md.
+// createOpenGauss runs the steps of docs/deploy/init.md.
 func (n *newcomer) createOpenGauss() {
-	const page = "opengauss/setup.md"
 	n.oldNew = []string{"/opt/opengauss", os.Getenv("GAUSSHOME")}
 	n.rootCert = n.localize(n.Hosts[0], clusterCA)
-	create, _, _ := strings.Cut(fixture.Step(n, page, "$ gausskit init"), "\n")
+	create, _, _ := strings.Cut(fixture.Step(n, initPage, "$ gausskit init"), "\n")
 	for i, h := range n.Hosts {
 		n.sees(h, strings.TrimPrefix(create, "$ "), "for member "+h.Name)
 		if i == 0 {
-			n.enter(h, fixture.Step(n, page, "scp"))
+			n.enter(h, n.example(initPage, "scp"))
 		}
 	}
 	for _, h := range n.Hosts {
-		n.enter(h, fixture.Step(n, page, "gausskit member --check")+"\n")
+		n.enter(h, n.example(initPage, "--check"))
 	}
 	n.healthy(n.Hosts...)
-	n.sees(n.Hosts[0], fixture.Step(n, page, "gausskit status"), "primary")
+	n.sees(n.Hosts[0], n.example(firstPage, "gausskit status"), "primary")
 }
 
 // turnOnTLS follows the manual while an application writes, and compares the network traffic before and after.
@@ -126,7 +125,7 @@ func (n *newcomer) turnOnTLS() {
 	n.rootCert = ""
 	for _, h := range n.Hosts {
 		n.enter(h, "echo "+appPassword+" > /etc/gausskit/secrets/app-password")
-		n.sees(h, n.example(firstPage, "--check"), fixture.Example(n, securityPage, "note: tls"))
+		n.sees(h, n.example(initPage, "--check"), fixture.Example(n, securityPage, "note: tls"))
 	}
 	n.healthy(n.Hosts...)
 	n.CreateTables()
@@ -138,7 +137,7 @@ func (n *newcomer) turnOnTLS() {
 
 	for _, h := range n.Hosts {
 		if n.enter(h, fixture.Step(n, securityPage, "gausskit init")); h == first {
-			n.enter(h, n.example(firstPage, "scp"))
+			n.enter(h, n.example(initPage, "scp"))
 		}
 	}
 	n.addKeys(n.Replace(fixture.Step(n, securityPage, "tls:"), "optional: true", "optional: false"))

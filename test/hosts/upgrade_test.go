@@ -412,7 +412,7 @@ func TestUpgradeOpenGauss(t *testing.T) {
 		return
 	}
 	l.shell(`mkdir home; ln -s "$0"/* home; rm home/bin; cp -rL "$0"/bin home; echo Between-members-12 > replication-password`, home)
-	file := l.block("opengauss/setup.md", "cluster: orders\n")
+	file := l.block("opengauss/setup.md", "cluster: orders\nname: m1\n")
 	for _, h := range l.Hosts {
 		text := strings.Replace(file, fmt.Sprintf(`{name: %s, address: "%s:`, h.Name, h.Addr), `{name: m1, address: "10.77.0.1:`, 1)
 		l.write(h, text, "/opt/opengauss", l.Dir+"/home")

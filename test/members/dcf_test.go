@@ -53,7 +53,7 @@ func initGroup(t *testing.T, flags ...string) *site {
 	}
 	s.Must(os.MkdirAll(s.Path("secrets"), 0o700))
 	s.WriteFile(s.Path("secrets/app-password"), "Of_the_app1\n", 0o600)
-	command := fixture.Commands(t, "opengauss/dcf.md", "gausskit init", "10.77.0.1", "10.77.0.", "/opt/opengauss", home)[0]
+	command := fixture.Commands(t, "deploy/init.md", "gausskit init --dcf", "10.77.0.1", "10.77.0.", "/opt/opengauss", home)[0]
 	for _, h := range s.Hosts {
 		s.Expect(h, 0, "member "+h.Name, slices.Concat(command, flags, []string{"--data-dir", h.Data})...)
 	}

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -38,6 +39,8 @@ type Format struct {
 	// JoinsList reports whether the string at key may be written as a list, whose items are then
 	// joined with commas. It may be nil.
 	JoinsList func(key string) bool
+	// Shorthand names the field of a struct type that receives a single value in place of a mapping.
+	Shorthand map[reflect.Type]string
 }
 
 // Problem is one error or warning in a configuration.
@@ -87,6 +90,9 @@ func (o *Document) Has(key string) bool {
 	_, ok := o.at[key]
 	return ok
 }
+
+// Keys returns all keys that the file mentions, including sections and the items of lists.
+func (o *Document) Keys() []string { return slices.Sorted(maps.Keys(o.at)) }
 
 // position is a location in the text that was passed to the YAML parser.
 type position struct{ line, column int }

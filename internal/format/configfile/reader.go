@@ -96,6 +96,8 @@ func (r *reader) value(n *yaml.Node, key string, v reflect.Value) {
 		var items []string
 		r.list(n, key, reflect.ValueOf(&items).Elem())
 		v.SetString(strings.Join(items, ","))
+	case n.Kind == yaml.ScalarNode && r.format.Shorthand[v.Type()] != "":
+		r.scalar(n, key, v.FieldByName(r.format.Shorthand[v.Type()]))
 	case isScalar(v):
 		r.scalar(n, key, v)
 	case v.Kind() == reflect.Struct:

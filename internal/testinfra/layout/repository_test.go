@@ -112,6 +112,8 @@ func arrows() []layout.Arrow {
 		{Package: "ha/opengauss/gausspgx", May: []string{"internal/network/pgxread", pgx}},
 		{Package: "ha/opengauss/release", May: leaves},
 		{Package: "ha/opengauss/conf", May: []string{"ha/wal", "replconn", "dcf", "ha/opengauss/release", internal}},
+		{Package: "ha/deploy", May: []string{"plan", internal}},
+		{Package: "ha/deploy/deploytest", May: []string{"ha/member", internal}},
 		{Package: "ha/patroni", May: []string{"ha", "ha/member", "ha/watchdog", internal, yaml}},
 		{Package: "ha/member/internal/clocks", May: []string{"github.com/prometheus/client_golang/..."}},
 		{Package: "ha/member/internal/filewatch"},
