@@ -21,8 +21,9 @@ import (
 )
 
 var (
-	backupEvents = flag.Int("backup-events", 6, "number of events in TestRepositoryDrill")                       // read-only
-	keepFiles    = flag.Bool("keep-files", false, "a failed TestRepositoryDrill keeps its logs and disk images") // read-only
+	backupEvents = flag.Int("backup-events", 6, "number of events in TestRepositoryDrill")                                             // read-only
+	skipBusy     = flag.Bool("skip-busy", false, "TestRepositoryDrill omits a restore while the previous one runs, and does not wait") // read-only
+	keepFiles    = flag.Bool("keep-files", false, "a failed TestRepositoryDrill keeps its logs and disk images")                       // read-only
 )
 
 // repositoryDrill lets shares come and go, clocks jump, and hosts lose their power with the data that they have not synced, while
@@ -35,7 +36,7 @@ type repositoryDrill struct {
 	client    *testbed.TwoPhaseClient
 	pending   *drillRestore // runs on the spare host during the next events
 
-	restores, toATime, powerLosses, blackouts int
+	restores, toATime, omitted, powerLosses, blackouts int
 }
 
 // drillRestore is what a restore must yield.
@@ -87,17 +88,19 @@ func (d *repositoryDrill) play() {
 		if point, passes := d.check(); passes {
 			d.judge(point)
 		}
-		if d.random.IntN(2) == 0 || i == *backupEvents-1 {
+		if d.random.IntN(2) == 0 {
 			d.heal()
 		}
 	}
+	d.finishRestore()
+	d.heal()
 	d.finishRestore()
 	d.app.CheckRows("the drill")
 	if backups := d.backups(); backups[0].Label != first {
 		d.Errorf("the oldest backup is %s, want %s, which is within the retention period", backups[0].Label, first)
 	}
-	d.Logf("%d events, with %d power losses of the primary and %d of everything; %d restores, %d of them to a time",
-		*backupEvents, d.powerLosses, d.blackouts, d.restores, d.toATime)
+	d.Logf("%d events, with %d power losses of the primary and %d of everything; %d restores, %d of them to a time; %d omitted",
+		*backupEvents, d.powerLosses, d.blackouts, d.restores, d.toATime, d.omitted)
 }
 
 func (d *repositoryDrill) loseShare(h *host) {
@@ -176,13 +179,18 @@ func (d *repositoryDrill) dropFutureBackups() {
 
 func (d *repositoryDrill) judge(point time.Time) {
 	d.Helper()
-	age, frozen := time.Since(point), d.freeze()
+	age := time.Since(point)
 	// Beyond this age, an alarm is overdue: archive_timeout, a failover, the grace period, and a margin for a slow machine.
 	const oldest = 2 * time.Minute
 	if age < 0 || age > oldest {
 		d.Fatalf("the check passes with the recovery point %v, which is %v old\n%s", point, age, d.Explain())
 	}
 	d.Note("the check passes, and the recovery point is %v old", age.Round(time.Millisecond))
+	if *skipBusy && d.pending != nil && !d.says(d.spare, "/primary") {
+		d.omitted++
+		return
+	}
+	frozen := d.freeze()
 	d.finishRestore()
 	d.restores++
 	d.pending = &drillRestore{repository: frozen, upTo: point}
