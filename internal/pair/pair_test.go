@@ -94,14 +94,22 @@ func TestRank(t *testing.T) {
 		change func(*ha.Cluster)
 		m1, m2 pair.Rank
 	}{
-		"m1 is the primary": {func(*ha.Cluster) {}, pair.RankFirst, pair.RankSecond},
-		"no term yet":       {func(c *ha.Cluster) { c.Reign = ha.Reign{} }, pair.RankUnknown, pair.RankUnknown},
-		"a switchover":      {func(c *ha.Cluster) { c.Reign.Released, c.Reign.To = true, "m2" }, pair.RankSecond, pair.RankFirst},
-		"a pause":           {func(c *ha.Cluster) { c.PauseRev = 1 }, pair.RankPaused, pair.RankPaused},
-		"failoverLimit":     {func(c *ha.Cluster) { c.PauseRev, c.Pause.Automatic = 1, true }, pair.RankFirst, pair.RankUnfit},
-		"approval":          {func(c *ha.Cluster) { c.Settings.Approve = true }, pair.RankFirst, pair.RankUnfit},
-		"degraded":          {func(c *ha.Cluster) { c.Rules = []ha.SyncRule{{Primary: "m1", Degraded: true}} }, pair.RankFirst, pair.RankUnfit},
-		"no data":           {func(c *ha.Cluster) { c.Members[1].Status.Data = ha.DataNone }, pair.RankFirst, pair.RankUnfit},
+		"m1 is the primary":          {func(*ha.Cluster) {}, pair.RankFirst, pair.RankSecond},
+		"no term yet":                {func(c *ha.Cluster) { c.Reign = ha.Reign{} }, pair.RankUnknown, pair.RankUnknown},
+		"a switchover":               {func(c *ha.Cluster) { c.Reign.Released, c.Reign.To = true, "m2" }, pair.RankSecond, pair.RankFirst},
+		"a pause":                    {func(c *ha.Cluster) { c.PauseRev = 1 }, pair.RankPaused, pair.RankPaused},
+		"failoverLimit":              {func(c *ha.Cluster) { c.PauseRev, c.Pause.Automatic = 1, true }, pair.RankFirst, pair.RankUnfit},
+		"approval":                   {func(c *ha.Cluster) { c.Settings.Approve = true }, pair.RankFirst, pair.RankUnfit},
+		"degraded":                   {func(c *ha.Cluster) { c.Rules = []ha.SyncRule{{Primary: "m1", Degraded: true}} }, pair.RankFirst, pair.RankUnfit},
+		"a target, not yet released": {func(c *ha.Cluster) { c.Reign.To = "m2" }, pair.RankFirst, pair.RankSecond},
+		"released to nobody":         {func(c *ha.Cluster) { c.Reign.Released = true }, pair.RankFirst, pair.RankSecond},
+		"fencing by hand":            {func(c *ha.Cluster) { c.Settings.Fencing = ha.FenceStopped }, pair.RankFirst, pair.RankUnfit},
+		"no record":                  {func(c *ha.Cluster) { c.Members = c.Members[:1] }, pair.RankFirst, pair.RankUnfit},
+		"a downtime":                 {func(c *ha.Cluster) { c.Members[1].DowntimeRev = 1 }, pair.RankFirst, pair.RankUnfit},
+		"never promoted":             {func(c *ha.Cluster) { c.Members[1].Status.Tags.NeverPromote = true }, pair.RankFirst, pair.RankUnfit},
+		"synchronous":                {func(c *ha.Cluster) { c.Rules = []ha.SyncRule{{Primary: "m1"}} }, pair.RankFirst, pair.RankSecond},
+		"m2 was degraded":            {func(c *ha.Cluster) { c.Rules = []ha.SyncRule{{Primary: "m2", Degraded: true}} }, pair.RankFirst, pair.RankSecond},
+		"no data":                    {func(c *ha.Cluster) { c.Members[1].Status.Data = ha.DataNone }, pair.RankFirst, pair.RankUnfit},
 	} {
 		status := ha.MemberStatus{Data: ha.DataPresent}
 		records := &ha.Cluster{Reign: ha.Reign{Term: 3, Holder: "m1"}, Members: []ha.Member{{Name: "m1", Status: status}, {Name: "m2", Status: status}}}
