@@ -7,10 +7,14 @@ package opengauss_test
 
 import (
 	"context"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestSharedHostDies powers off the primary's host in a two-member shared-storage cluster. The
@@ -44,4 +48,20 @@ func TestSharedHostDies(t *testing.T) {
 	}
 	c.status("the new primary", func(s ha.ClusterStatus) bool { return whole(s) && s.Primary == lead })
 	c.hosts[lead].writes("third")
+}
+
+// TestSharedImmediateStopDoesNotWaitForTheServer freezes the server, as a stand-in for one that waits for DMS after the signal.
+func TestSharedImmediateStopDoesNotWaitForTheServer(t *testing.T) {
+	c := share(t, 2)
+	h := c.hosts[c.status("a primary and a standby", whole).Primary]
+	srv, err := gsproc.Find(h.cfg.Config.DataDir)
+	if err != nil || srv.PID == 0 {
+		t.Fatalf("Find = %+v, %v; want the primary's server", srv, err)
+	}
+	testkit.Must(t, syscall.Kill(srv.PID, syscall.SIGSTOP))
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	defer cancel()
+	if err := h.Stop(ctx, ha.StopImmediate); err != nil || postmaster.Alive(srv.PID) {
+		t.Errorf("Stop = %v, and the server is alive: %t; want it gone", err, postmaster.Alive(srv.PID))
+	}
 }

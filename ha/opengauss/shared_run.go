@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -212,7 +213,7 @@ func (e *SharedEngine) logFile(name string) (*os.File, error) {
 }
 
 // Stop stops gaussdb and then dssserver, and returns when no process of either remains. It cancels
-// any operation in progress. If gaussdb has crashed, dssserver is killed.
+// any operation in progress. An immediate stop kills both. If gaussdb has crashed, dssserver is killed too.
 func (e *SharedEngine) Stop(ctx context.Context, how ha.StopMode) error {
 	leave, err := e.db.ops.EnterStop(ctx)
 	if err != nil {
@@ -230,6 +231,10 @@ func (e *SharedEngine) Stop(ctx context.Context, how ha.StopMode) error {
 
 func (e *SharedEngine) stop(ctx context.Context, how ha.StopMode) error {
 	crashed := e.hasCrashed()
+	if how == ha.StopImmediate {
+		e.announceStop(ctx)
+		how = ha.StopKill
+	}
 	if err := e.db.launcher.stop(ctx, how); err != nil {
 		return err
 	}
@@ -249,6 +254,14 @@ func (e *SharedEngine) stop(ctx context.Context, how ha.StopMode) error {
 		}
 		return false, nil
 	})
+}
+
+// announceStop gives gaussdb a moment to log and audit an immediate stop. It must then be killed: it shuts DMS down
+// before it exits, and its sessions keep committing meanwhile (postmaster.cpp: pmdie, ExitPostmaster).
+func (e *SharedEngine) announceStop(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
+	defer cancel()
+	_ = e.db.launcher.stop(ctx, ha.StopImmediate) // the kill reports what prevents a stop
 }
 
 // hasCrashed reports whether gaussdb has exited and left its pid file behind.

@@ -53,6 +53,10 @@ func TestSharedStorageOutages(t *testing.T) {
 		p.Expect(primary, 0, "", "switchover", "-y")
 		return func() { primary = p.healthy() }
 	})
+	w.Measure("shared storage: requested failover", *outages, func() func() {
+		p.failOver(primary, p.Others(primary)[0])
+		return func() { primary = p.healthy() }
+	})
 	w.Measure("shared storage: host loses power", *outages, func() func() {
 		p.cutPower(primary)
 		return func() {

@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/dss/volume"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
@@ -41,10 +42,7 @@ func allPoolEvents() []poolEvent {
 			p.Expect(standby, 0, "", "switchover", standby.Name, "-y")
 			p.wantPrimary(standby)
 		}},
-		{"failover", func(p *pool, _ *fixture.Writer, _, standby *host) {
-			p.Expect(standby, 0, "", "failover", standby.Name, "-y")
-			p.wantPrimary(standby)
-		}},
+		{"failover", func(p *pool, _ *fixture.Writer, primary, standby *host) { p.failOver(primary, standby) }},
 		{"change-settings", (*pool).changeSettings},
 		{"replace-manager", func(p *pool, _ *fixture.Writer, primary, _ *host) {
 			pid := p.ServerPID(primary)
@@ -142,6 +140,20 @@ func TestRealSharedStorage(t *testing.T) {
 	p.Expect(primary, 0, primary.Name+" passed", "verify", "--quick", "--database", "orders")
 	p.Expect(primary, 0, primary.Name+" passed", "verify", "--database", "orders", "--table", "public.t", "--table", "untidy.near_segmentparts")
 	p.findDamage(w, primary)
+}
+
+// failOver requests a failover. The primary's manager must stop its servers at once, although the application keeps writing.
+func (p *pool) failOver(primary, standby *host) {
+	pid, before := p.ServerPID(primary), len(p.ReadFile(primary.Log))
+	command := p.Spawn(p.Command(standby, "failover", standby.Name, "-y"), p.Path("failover.log"))
+	p.Until("the stop of the primary", func() bool { return strings.Contains(p.ReadFile(primary.Log)[before:], "stopping the server") })
+	began := p.Now()
+	p.Until("the exit of its server", func() bool { return !postmaster.Alive(pid) })
+	if took := p.Now() - began; took > 2*time.Second {
+		p.Errorf("the server of %s ran for %v after an immediate stop, want it to end at once", primary, took)
+	}
+	p.Must(command.Wait())
+	p.wantPrimary(standby)
 }
 
 // addFence loses the primary while the standby cannot fence it. The restart of the standby's manager with a fence program must
