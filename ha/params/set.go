@@ -127,7 +127,10 @@ func isRestricted(name, value string) bool {
 	endsWith := func(suffixes ...string) bool {
 		return slices.ContainsFunc(suffixes, func(s string) bool { return strings.HasSuffix(name, s) })
 	}
-	if endsWith("libraries", "library", "jit_provider", "filename", "log_file") {
+	if name == "alarm_component" || name == "pljava_vmoptions" { // openGauss runs the first in a shell, and starts Java with the second
+		return true
+	}
+	if endsWith("libraries", "library", "jit_provider", "filename", "log_file", "explain_dna_file") {
 		return strings.Contains(strings.ReplaceAll(value, "$libdir/", ""), "/")
 	}
 	return name != "search_path" && endsWith("command", "_cmd", "_init", "_path", "directory", "dir", "_dest")

@@ -19,6 +19,7 @@ func TestParseAndRestrict(t *testing.T) {
 		{parameters: "Work_Mem: 1MB, search_path: a, password_encryption: md5, archive_command: '', shared_preload_libraries: [a, $libdir/b]"},
 		{parameters: "archive_command: cp, log_directory: x", restricted: "archive_command log_directory"},
 		{parameters: "session_preload_libraries: $libdir/../x, log_filename: ../x", restricted: "log_filename session_preload_libraries"},
+		{parameters: "alarm_component: x, pljava_vmoptions: -x, explain_dna_file: /x.csv", restricted: "alarm_component explain_dna_file pljava_vmoptions"},
 		{rule: `'host all all all "trust"#x'`, restricted: "trust"},
 		{rule: "host all all all @method", problem: "cannot include a file"},
 		{rule: "host all all all ldap ldapbindpasswd=hunter2", problem: "access[0]: appears to contain a secret"},
