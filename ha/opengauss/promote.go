@@ -21,8 +21,8 @@ import (
 )
 
 // Promote applies the synchronous set and sends the server a native failover request. The server
-// first replays all WAL that it has received. The new term is PromoteSpec.Timeline, or the server's
-// own term plus one if that is higher, because the server ignores a term that is not new.
+// first replays all WAL that it has received, even if replay was paused. The new term is PromoteSpec.Timeline,
+// or the server's own term plus one if that is higher, because the server ignores a term that is not new.
 //
 // On a primary, Promote only sets the synchronous set. With DCF it asks the group to elect this
 // member.
@@ -67,6 +67,7 @@ func (pr *promoter) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	if err := pr.dir.AboutToServe(); err != nil {
 		return err
 	}
+	pr.resumeReplay(ctx)
 	pr.follower.quieten(ctx) // before the reload, whose signal would start another receiver
 	if err := pr.managed.reconfigure(ctx, duty{sync: names}); err != nil {
 		return err
@@ -88,6 +89,13 @@ func (pr *promoter) promote(ctx context.Context, spec ha.PromoteSpec) error {
 		pr.log.Info("cannot release the replication connection lock", zap.Error(err))
 	}
 	return nil
+}
+
+// resumeReplay ends an operator's pause, in which the server would ignore the promotion (xlog.cpp: recoveryPausesHere).
+func (pr *promoter) resumeReplay(ctx context.Context) {
+	if _, err := pr.client.rows(ctx, "SELECT pg_xlog_replay_resume()"); err != nil { // it is rarely paused
+		pr.log.Debug("cannot resume the replay before the promotion", zap.Error(err))
+	}
 }
 
 // promotionMarker is a file in the run directory that marks a failed promotion. It is removed at

@@ -91,7 +91,8 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "replay-backlog",
 		messages: []string{"replay does not keep up: … MiB of received WAL take about … to replay, and a failover may have to wait for that"},
-		do: "On MEMBER, look at the startup process in `pg_stat_activity`. If replay is paused, run `SELECT pg_wal_replay_resume()`. If it waits for " +
+		do: "On PostgreSQL, look at the startup process in `pg_stat_activity` of MEMBER. If replay is paused, run `SELECT pg_wal_replay_resume()` there, " +
+			"or on openGauss `SELECT pg_xlog_replay_resume()`. If it waits for " +
 			"queries, end them, lower `max_standby_streaming_delay`, or move them to a cascade standby. Otherwise give the standby a faster disk " +
 			"or more memory, or write less.",
 	},
