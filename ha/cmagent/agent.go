@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gausskit/gausskit/internal/engine/othermanager"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/filelock"
 )
 
@@ -116,6 +117,9 @@ type Agent struct {
 // Listen creates the socket. Programs can then connect, but get no response until Serve runs.
 // gaussdb gives up after 5 s without a response, so listen before starting it. A stale socket is
 // replaced. If another process is listening, Listen returns ErrInUse.
+//
+// Only the socket's owner can connect. If this process is root, that is the owner of the socket's directory,
+// which must therefore be the servers' user.
 func Listen(cfg Config) (*Agent, error) {
 	if err := cfg.check(); err != nil {
 		return nil, err
@@ -132,8 +136,7 @@ func Listen(cfg Config) (*Agent, error) {
 		return nil, err
 	}
 	if a.socket, err = net.ListenUnix("unix", &net.UnixAddr{Name: cfg.Path, Net: "unix"}); err == nil {
-		// Any client can take locks, so restrict the socket to the servers' own user.
-		if err = os.Chmod(cfg.Path, 0o600); err != nil {
+		if err = restrict(cfg.Path); err != nil {
 			err = errors.Join(err, a.socket.Close())
 		}
 	}
@@ -141,6 +144,25 @@ func Listen(cfg Config) (*Agent, error) {
 		return nil, errors.Join(fmt.Errorf("cmagent: listen: %w", err), a.lock.Close())
 	}
 	return a, nil
+}
+
+// restrict leaves a socket to the servers' own user, because any client can take locks.
+func restrict(socket string) error {
+	if err := os.Chmod(socket, 0o600); err != nil || os.Geteuid() != 0 {
+		return err
+	}
+	dir, err := os.Stat(filepath.Dir(socket))
+	if err != nil {
+		return err
+	}
+	owner := atomicfile.OwnerOf(dir)
+	if !owner.Set {
+		return nil
+	}
+	if err := os.Lchown(socket+".lock", owner.UID, owner.GID); err != nil { // the next agent may not be root
+		return err
+	}
+	return os.Lchown(socket, owner.UID, owner.GID)
 }
 
 // claim acquires the socket's lock file and removes any stale socket. Before the removal it checks
