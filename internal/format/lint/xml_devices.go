@@ -268,7 +268,7 @@ func (x *xmlCheck) checkSites(d xmlSection) {
 		x.refuse(own, quote(own.text)+" is not a port", "write the port in digits")
 	}
 	for _, p := range []xmlParam{local, x.need(d, "remoteStreamIpmap1")} {
-		if !isAddressPairs(p.text) {
+		if !isAddressPairs(x.unpadded(p, p.text)) {
 			x.refuse(p, "the value is not a list of pairs of IP addresses", "write (10.1.0.1,10.9.0.1),(10.1.0.2,10.9.0.2), and IPv6 addresses with all eight groups")
 		}
 	}

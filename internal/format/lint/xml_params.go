@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -27,8 +28,9 @@ const (
 )
 
 var (
-	floatIPName  = regexp.MustCompile(`^floatIp[0-9]`) // read-only
-	syncNodeName = regexp.MustCompile(`^syncNode_`)    // read-only
+	floatIPName  = regexp.MustCompile(`^floatIp[0-9]`)       // read-only
+	syncNodeName = regexp.MustCompile(`^syncNode_`)          // read-only
+	leadingZeros = regexp.MustCompile(`\b0{1,2}(\d{1,2}\b)`) // read-only
 )
 
 // xmlParam is a PARAM element. If it is not set, line is that of its CLUSTER or DEVICE.
@@ -121,6 +123,9 @@ func (x *xmlCheck) section(e *element, known, misplaced []string, numbered *rege
 		if !slices.Contains(known, p.name) && !numbered.MatchString(p.name) {
 			p.name = x.correctName(p, known, misplaced)
 		}
+		if isPath := strings.Contains(p.name, "Dir") || strings.HasPrefix(p.name, "dataNode"); isPath && e.tag != "CLUSTER" && p.text != "" {
+			p.text = path.Clean(p.text) // as OM does, even for a list or a number (findParamByName)
+		}
 		earlier, isRepeated := s.params[p.name]
 		if isRepeated {
 			used := map[bool]string{true: "first", false: "last"}[e.tag == "CLUSTER"]
@@ -202,7 +207,7 @@ func (x *xmlCheck) plainText(p xmlParam, text string) {
 // addresses returns the IP addresses in a parameter, or nil if one is invalid.
 func (x *xmlCheck) addresses(p xmlParam, texts ...string) (all []netip.Addr) {
 	for _, text := range texts {
-		addr, err := netip.ParseAddr(text)
+		addr, err := netip.ParseAddr(x.unpadded(p, text))
 		if err != nil {
 			x.refuse(p, quote(text)+" is not an IP address", "write an address such as 10.0.0.1, and separate addresses with commas")
 			return nil
@@ -217,6 +222,16 @@ func (x *xmlCheck) addresses(p xmlParam, texts ...string) (all []netip.Addr) {
 		all = append(all, addr)
 	}
 	return all
+}
+
+// unpadded removes the leading zeros in IPv4 addresses, which OM accepts before release 6.0, and warns about them.
+func (x *xmlCheck) unpadded(p xmlParam, text string) string {
+	plain := leadingZeros.ReplaceAllString(text, "$1")
+	if x.major >= 6 || plain == text || strings.Contains(text, ":") {
+		return text
+	}
+	x.warn(p, "an address has a number with a leading zero", advice{"other programs read the number as octal, or refuse it", instead(plain, text)})
+	return plain
 }
 
 // hasOneEach reports whether a list has one item for each of n servers.

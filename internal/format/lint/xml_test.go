@@ -153,6 +153,30 @@ func TestEachMistakeInXMLIsOneFinding(t *testing.T) {
 	}
 }
 
+// TestXMLThatOMNormalizesHasNoError has the values that OM reads only after it has cleaned them as paths.
+func TestXMLThatOMNormalizesHasNoError(t *testing.T) {
+	t.Chdir(t.TempDir())
+	valid := strings.Join(clusterXML("plain"), "\n")
+	for _, value := range []string{"1/", "./1"} {
+		if found := (files{"cluster.xml": strings.Replace(valid, `syncNum" value="1`, `syncNum" value="`+value, 1)}).check(t); len(found) > 0 {
+			t.Errorf("dataNode1_syncNum = %s has the findings %q, want none", value, found)
+		}
+	}
+}
+
+func TestLeadingZerosAreAWarningBeforeRelease6(t *testing.T) {
+	t.Chdir(t.TempDir())
+	valid := strings.Join(clusterXML("sites"), "\n")
+	for _, c := range [][2]string{{"10.9.0.3", "10.9.00.3"}, {`sshIp1" value="10.0.0.1`, `sshIp1" value="10.0.0.001`}} {
+		for version, warns := range map[string]bool{"5.0.3": true, "6.0.2": false} {
+			found := files{"cluster.xml": strings.Replace(valid, c[0], c[1], 1)}.checkFor(t, version)
+			if len(found) != 1 || found[0].Warning != warns {
+				t.Errorf("%s with %s: got %q, want one finding, and a warning: %t", version, c[1], found, warns)
+			}
+		}
+	}
+}
+
 // FuzzClusterXML checks that any text gives complete findings.
 func FuzzClusterXML(f *testing.F) {
 	for _, kind := range xmlKinds() {
