@@ -131,7 +131,7 @@
 // With Config.DCF the member is a node of a DCF group, and the engine is an ha.GroupMember for
 // ha.ArbitrationDCF. All members describe the same [dcf.Mesh], and each passes its own settings:
 //
-//	mesh := dcf.Mesh{Params: dcf.Settings{"dcf_ssl": "off"}} // "on" needs the server's TLS files
+//	mesh := dcf.Mesh{Params: dcf.Settings{"dcf_ssl": "off"}} // "on" encrypts only if the server has TLS files
 //	for i, ip := range []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"} {
 //		node := dcf.Node{ID: i + 1, Addr: netip.MustParseAddrPort(ip + ":16683"), Role: dcf.RoleFollower}
 //		name := fmt.Sprint("m", i+1)
