@@ -46,7 +46,7 @@ check: ## certify the last commit for a release with fixed seeds: CI, all long t
 search: ## look for new faults with new seeds and the fuzz targets, or only STEPS (seeds tests fuzz)
 	@tools/with-postgres .ci/search $(STEPS)
 
-opengauss: ## run the tour on the real openGauss in GAUSSHOME, or only PARTS (lint streaming backup dcf storage sites); needs root; resumes after an interruption
+opengauss: ## run the tour on the real openGauss in GAUSSHOME, or only PARTS (lint streaming backup dcf storage sites regression); needs root; resumes after an interruption
 	@.ci/opengauss $(PARTS)
 
 lint: ## run gofmt, vet, staticcheck, tidy and the rules in internal/testinfra/layout

@@ -20,6 +20,7 @@ import (
 var (
 	switchovers   = flag.Int("switchovers", 4, "number of switchovers in TestSwitchoversCauseNoElection")                     // read-only
 	defaultTiming = flag.Bool("default-timing", false, "run that test with the default timeouts, which need an idle machine") // read-only
+	busyLoops     = flag.Int("busy-loops", 0, "number of processes that compete with the switchovers for the processors")     // read-only
 )
 
 // TestSwitchoversCauseNoElection swaps two sites in quorum mode under a writer, and prints how long writes were blocked.
@@ -46,6 +47,7 @@ func TestSwitchoversCauseNoElection(t *testing.T) {
 	l.Must(err)
 	l.Backoff = 100 * time.Millisecond // each attempt logs in to six servers
 	w := l.StartWriter("the application", l.Table(servers, "numbers"), 20*time.Millisecond, time.Minute)
+	stop := l.BusyLoops(*busyLoops)
 	w.Measure("switchover between sites", *switchovers, func() func() {
 		before := len(to.history())
 		perform(l)(sdr.Switchover(open(from), open(to)))
@@ -58,6 +60,7 @@ func TestSwitchoversCauseNoElection(t *testing.T) {
 			from, to = to, from
 		}
 	})
+	stop()
 	from.checkData(from.leads(3), to)
 }
 
