@@ -269,9 +269,14 @@ func electionSeconds(timing string) int {
 	return cmp.Or(map[string]int{"fast": 1, "balanced": 3, "careful": 10}[timing], 2)
 }
 
+// timingProfiles returns the settings of each timing profile.
+func timingProfiles() map[string]ha.Settings {
+	return map[string]ha.Settings{"": {}, "default": {}, "fast": ha.Fast(), "balanced": ha.Balanced(), "careful": ha.Careful()}
+}
+
 // timingLines returns the settings of a timing profile as lines of YAML.
 func timingLines(name string) (lines []string, err error) {
-	profile, ok := map[string]ha.Settings{"": {}, "default": {}, "fast": ha.Fast(), "balanced": ha.Balanced(), "careful": ha.Careful()}[name]
+	profile, ok := timingProfiles()[name]
 	if !ok {
 		return nil, fmt.Errorf("timing %q: want fast, default, balanced or careful", name)
 	}

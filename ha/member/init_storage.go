@@ -33,6 +33,7 @@ func (f *initFile) planPool() error {
 	}
 	f.DataDir = filepath.Clean(cmp.Or(f.DataDir, DefaultDataDir))
 	f.pool = &poolsetup.Pool{Name: f.Cluster, Volumes: f.Volumes, Programs: filepath.Clean(f.Programs), TLS: f.TLS, Options: f.DatabaseOptions}
+	f.pool.TTL = timingProfiles()[f.Timing].WithDefaults().TTL
 	f.pool.Clients, _ = netip.ParsePrefix(cmp.Or(ownSubnet(f.self.Host), f.self.Host+"/32")) // the loop checks the address
 	for _, p := range f.peers {
 		address, err := netip.ParseAddrPort(fmt.Sprintf("%s:%d", p.Host, cmp.Or(f.Port, 5432)))

@@ -118,7 +118,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/member/internal/clocks", May: []string{"github.com/prometheus/client_golang/..."}},
 		{Package: "ha/member/internal/filewatch"},
 		{Package: "ha/member/internal/hostcheck", May: []string{"ha/opengauss/conf", internal, "github.com/prometheus/procfs"}},
-		{Package: "ha/member/internal/poolsetup", May: []string{"respool", "plan", "ha/opengauss/release", internal}},
+		{Package: "ha/member/internal/poolsetup", May: []string{"respool", "dss", "plan", "ha/opengauss/release", internal}},
 		{Package: "ha/member/internal/rotation", May: []string{"ha", "ha/dcs", internal, pgx, zap}},
 		{Package: "ha/member/internal/serverlog", May: []string{"ha/opengauss/conf", internal}},
 		{Package: "ha/member", May: []string{"ha", "ha/member/internal/...", "ha/internal/storewatch", "ha/dcs", "ha/dcs/memory", "ha/dcs/etcd", "ha/dcs/embedded/control", "ha/upgrade", "ha/guard", "ha/watchdog", "ha/httpapi", "ha/httpapi/page", "ha/metrics", "ha/params", "ha/postgres", "ha/opengauss", "ha/opengauss/release", "ha/cmagent", "dss", "sdr", "sdr/hasite", internal, pgx, zap, yaml,

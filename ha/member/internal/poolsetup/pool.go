@@ -10,7 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/backup/dssdb"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -26,9 +28,10 @@ type Pool struct {
 	Volumes []string
 	// Trial means that all instances share this machine, and that the volumes are files to create.
 	Trial   bool
-	Clients netip.Prefix // the network whose clients may log in with a password
-	TLS     bool         // those clients must use TLS
-	Options []string     // for gs_initdb
+	Clients netip.Prefix  // the network whose clients may log in with a password
+	TLS     bool          // those clients must use TLS
+	Options []string      // for gs_initdb
+	TTL     time.Duration // the cluster's setting
 
 	Programs string // the installation
 	Release  release.Release
@@ -75,6 +78,9 @@ func (p *Pool) cluster(shmKey int) respool.Cluster {
 			Logs: filepath.Join(DSSHome(first), "log"), Root: p.Account.HomeOr(filepath.Dir(first)),
 		},
 	}
+	if dss.ParamReleases(messageTimeout).Has(p.Release) {
+		c.DSSParams = map[string]string{messageTimeout: fmt.Sprint(messageWait(p.TTL).Milliseconds())}
+	}
 	if len(p.Volumes) > 1 {
 		c.Log = "log"
 		c.Groups = append(c.Groups, respool.Group{Name: c.Log, Volume: p.Volumes[1]})
@@ -89,6 +95,17 @@ func (p *Pool) cluster(shmKey int) respool.Cluster {
 		shrink(&c)
 	}
 	return c
+}
+
+const messageTimeout = "MES_WAIT_TIMEOUT"
+
+// messageWait returns how long a dssserver waits for another. A failover waits that long for a request to the lost host, so
+// it is below the default of 10 s. But the master gives up on a standby after five attempts (dss_mes.c:
+// dss_broadcast_msg_with_try), and by then a lost one must have been dropped.
+//
+// For example, a TTL of 5 s gives 2 s, so the attempts last 10 s, which leaves 5 s for the fence.
+func messageWait(ttl time.Duration) time.Duration {
+	return min(max(2*ttl/5, 2*time.Second), 10*time.Second)
 }
 
 // initOptions adds the default locale and encoding, unless the options name a locale. A later option overrides an earlier one.

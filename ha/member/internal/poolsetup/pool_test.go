@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -42,6 +43,16 @@ func TestOnlyTheFirstHostFormats(t *testing.T) {
 		}
 		if n := strings.Count(text, "gs_initdb -D"); n != 1 || !strings.Contains(text, "dsscmd reghl") || !strings.Contains(text, "SHARE_DISK") {
 			t.Errorf("the plan of instance %d creates %d instances, want one that registers in mode SHARE_DISK:\n%s", id, n, text)
+		}
+	}
+}
+
+func TestMessageTimeoutFollowsTheTTL(t *testing.T) {
+	p := newPool("/var/lib/gausskit/data", "10.0.0.11:5432", "10.0.0.12:5432")
+	for ttl, want := range map[time.Duration]string{3 * time.Second: "2000", 10 * time.Second: "4000", time.Minute: "10000"} {
+		p.TTL = ttl
+		if got := p.cluster(1).Inst(1); !strings.Contains(got, "MES_WAIT_TIMEOUT="+want+"\n") {
+			t.Errorf("with a TTL of %v, dss_inst.ini is %q, want MES_WAIT_TIMEOUT=%s", ttl, got, want)
 		}
 	}
 }
