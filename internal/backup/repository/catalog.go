@@ -48,11 +48,12 @@ type Backup struct {
 	Note       Note
 	Damaged    bool // the tool has copied a page with a wrong checksum
 	// Omitted lists the locations of the tablespaces that the backup lacks. Such a backup cannot be restored.
-	Omitted  string
-	external string // gs_probackup's list of the directories that it has copied besides the data directory
-	parent   string // the label of the backup on which an incremental one depends
-	owners   string // pgBackRest's ownersAnnotation
-	stored   int64  // the size of its own files in the repository; 0 for gs_probackup in a directory
+	Omitted   string
+	external  string // gs_probackup's list of the directories that it has copied besides the data directory
+	parent    string // the label of the backup on which an incremental one depends
+	databases string // for gs_probackup, the digest of the inventory before the backup; empty if unknown
+	owners    string // pgBackRest's ownersAnnotation
+	stored    int64  // the size of its own files in the repository; 0 for gs_probackup in a directory
 
 	// [Tool.ReadWAL] sets the following fields.
 

@@ -106,8 +106,9 @@ func parseControls(text string) Catalog {
 		if c["storage-type"] == "DSS" {                        // pgdata-bytes omits the volumes
 			size, _ = strconv.ParseInt(c["uncompressed-bytes"], 10, 64)
 		}
+		note, databases, _ := strings.Cut(c["note"], databasesField)
 		a := archives[id[0]]
-		a.Backups = append(a.Backups, Backup{Label: id[1], Full: c["backup-mode"] == "FULL", Size: size, Note: parseNote(c["note"]),
+		a.Backups = append(a.Backups, Backup{Label: id[1], Full: c["backup-mode"] == "FULL", Size: size, Note: parseNote(note), databases: databases,
 			Omitted: omittedBy(c), external: c["external-dirs"], StartLSN: from, parent: c["parent-backup-id"], stored: stored,
 			Start: start, End: end.Add(time.Second), EndLSN: lsn, EndSegment: restore.SegmentAt(uint32(timeline), lsn-1, gaussSegmentSize)})
 		archives[id[0]] = a
@@ -190,10 +191,15 @@ func (p probackup) takeComplete(ctx context.Context, archive, mode string, note 
 	if err != nil {
 		return err
 	}
+	if mode != "FULL" && earlier.Latest().databases != required.digest() {
+		fmt.Fprintln(out, "taking a full backup, because a database may have been created or moved since the last one began")
+		mode = "FULL"
+	}
 	if err := p.addFiller(ctx); err != nil {
 		return err
 	}
-	cmd := p.command("backup", archive, "-b", mode, "-D", p.DataDir, "--compress", "--log-level-console=warning", "--note="+note.String(),
+	cmd := p.command("backup", archive, "-b", mode, "-D", p.DataDir, "--compress", "--log-level-console=warning",
+		"--note="+note.String()+databasesField+required.digest(),
 		"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", "postgres", "-w")
 	cmd.Args = append(cmd.Args, externalOptions(required.tablespaces)...)
 	cmd.Env = []string{withoutTimeouts(note.Version)}

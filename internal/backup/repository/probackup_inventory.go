@@ -5,6 +5,7 @@ package repository
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -28,6 +29,7 @@ type inventory struct {
 type gaussDatabase struct {
 	oid, name string
 	home      string // the OID of its default tablespace
+	version   string // of its row in pg_database
 	listed    bool   // files includes its relations
 	files     []string
 }
@@ -37,7 +39,7 @@ const defaultTablespace, globalTablespace = "1663", "1664"
 
 const (
 	tablespacesQuery = `SELECT oid, current_setting('pgxc_node_name') FROM pg_tablespace WHERE oid NOT IN (1663, 1664) ORDER BY oid`
-	databasesQuery   = `SELECT oid, dattablespace, datallowconn::int, encode(textsend(datname::text), 'hex') FROM pg_database ORDER BY oid`
+	databasesQuery   = `SELECT oid, dattablespace, datallowconn::int, encode(textsend(datname::text), 'hex'), xmin FROM pg_database ORDER BY oid`
 	// relationsQuery returns the tablespace and the first file of each permanent relation and partition that has storage. Relations in
 	// segment storage (relbucket) share the files 1 to 5, of which only the first always exists.
 	relationsQuery = `SELECT DISTINCT space, CASE coalesce(relbucket, 0) WHEN 0 THEN node ELSE 1 END FROM (
@@ -86,7 +88,7 @@ func (p probackup) takeInventory(ctx context.Context, warnings io.Writer) (v inv
 		}
 		v.tablespaces = append(v.tablespaces, t)
 	}
-	databases, err := p.query(ctx, "postgres", databasesQuery, 4)
+	databases, err := p.query(ctx, "postgres", databasesQuery, 5)
 	if err != nil {
 		return v, fmt.Errorf("cannot list the databases: %w", err)
 	}
@@ -96,7 +98,7 @@ func (p probackup) takeInventory(ctx context.Context, warnings io.Writer) (v inv
 		if err != nil {
 			return v, fmt.Errorf("cannot list the databases: %w", err)
 		}
-		db := gaussDatabase{oid: row[0], home: row[1], name: string(name)}
+		db := gaussDatabase{oid: row[0], home: row[1], version: row[4], name: string(name)}
 		var relations [][]string
 		if acceptsConnections := row[2] == "1"; acceptsConnections {
 			relations, err = p.query(ctx, db.name, filesQuery, 2)
@@ -125,6 +127,21 @@ func (v inventory) paths(db gaussDatabase, files [][]string) (paths []string) {
 		}
 	}
 	return paths
+}
+
+// databasesField separates the digest of the databases from the rest of a backup's note.
+const databasesField = "-databases."
+
+// digest returns a value that changes when a database is created or moved, even if it is moved back.
+//
+// Those commands copy files without logging their pages, so change tracking misses them. An incremental backup would keep
+// such a file as its parent has it: partly copied, or from before the move (data.cpp: backup_data_file).
+func (v inventory) digest() string {
+	sum := sha256.New()
+	for _, db := range v.databases {
+		fmt.Fprintln(sum, db.oid, db.home, db.version)
+	}
+	return hex.EncodeToString(sum.Sum(nil)[:8])
 }
 
 // lacking returns the files of the inventory that are not in a backup, with the names of their databases.
@@ -170,7 +187,7 @@ func (p probackup) checkComplete(ctx context.Context, archive string, b Backup, 
 	if b.Omitted != "" {
 		return errors.New("it lacks the tablespace in " + b.Omitted)
 	}
-	databases, err := p.query(ctx, "postgres", databasesQuery, 4)
+	databases, err := p.query(ctx, "postgres", databasesQuery, 5)
 	if err != nil {
 		return fmt.Errorf("cannot list the databases: %w", err)
 	}
