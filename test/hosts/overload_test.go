@@ -37,7 +37,7 @@ func TestMaintenanceBesideBusyLoops(t *testing.T) {
 		defer stop()
 		for _, task := range []string{
 			"gausskit restart " + n.Others(primary)[0].Name,
-			"gausskit restart " + primary.Name,
+			"gausskit restart --primary " + primary.Name,
 			"gausskit edit-config --yes -p work_mem=8MB",
 			"gausskit edit-config --yes -p max_connections=150 --restart",
 			"gausskit backup",

@@ -61,7 +61,10 @@ func TestRegressionSuite(t *testing.T) {
 		r.query("CREATE TABLE after_the_target AS SELECT 1 AS n")
 		r.during(quarter(3), func() { r.switchTo(r.standby()) })
 
-		r.enter(r.standby(), "gausskit verify")
+		out, code := r.Gausskit(r.standby(), "verify")
+		if r.Note("gausskit verify\n%s", out); code != 0 {
+			r.Errorf("gausskit verify exits with %d, want 0", code)
+		}
 		r.compareMembers()
 		r.wantOnlyOwnTerms()
 		r.fromManual(r.Hosts[0], "--to", "2026-12-31 14:10:37+00", target)
@@ -78,6 +81,9 @@ func TestRegressionSuite(t *testing.T) {
 
 func (r *suiteRun) create() {
 	r.startEmptyWithRepository("", "server: {parameters: {enable_ustore: on, max_prepared_transactions: 20}}")
+	for _, h := range r.Hosts {
+		r.AddLog(h.Data + ".run/restore.log")
+	}
 	r.terms = []string{r.awaitFullRedundancy().Name}
 	r.query("CREATE DATABASE regression") // usually during the first backup
 	r.awaitEndOfBackups(1)
@@ -126,7 +132,7 @@ func (r *suiteRun) runFile(ctx context.Context, h *host, f regress.File) (outcom
 	ctx, cancel := context.WithTimeout(ctx, *suiteLimit)
 	defer cancel()
 	cmd := r.client(ctx, h, "gsql", "-X", "-q", "-d", "regression", "-o", os.DevNull)
-	cmd.Env = append(cmd.Env, fmt.Sprint("PGOPTIONS=-c statement_timeout=", suiteLimit.Milliseconds()))
+	cmd.Env = append(cmd.Env, "PGAPPNAME=workload", fmt.Sprint("PGOPTIONS=-c statement_timeout=", suiteLimit.Milliseconds()))
 	cmd.Stdin = strings.NewReader(f.Script(r.dir))
 	began := r.Now()
 	out, err := cmd.CombinedOutput()
@@ -157,7 +163,7 @@ func (r *suiteRun) client(ctx context.Context, h *host, program string, args ...
 func (r *suiteRun) endSessions() {
 	sql := r.SQL(r.awaitFullRedundancy())
 	r.Await("the end of the workload's sessions", func() error {
-		const end = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = 'gsql' AND pid <> pg_backend_pid()"
+		const end = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = 'workload'"
 		left, err := sql("postgres", end)
 		if err == nil && left != "0" {
 			err = fmt.Errorf("%s sessions were left", left)
@@ -210,7 +216,7 @@ type dumpOfAll struct {
 }
 
 // sequenceValue matches what depends on the server's cache: after a replay, a sequence continues behind the cached values.
-var sequenceValue = regexp.MustCompile(`(?m)^(SELECT pg_catalog\.setval\('.*'), -?\d+, \w+\);$`) // read-only
+var sequenceValue = regexp.MustCompile(`(?m)^(SELECT pg_catalog\.setval\('.*'), -?\d+, \w+\);$|(AUTO_INCREMENT) = \d+`) // read-only
 
 // dump dumps the primary. A standby cannot read every kind of table.
 func (r *suiteRun) dump(when string) dumpOfAll {
@@ -218,13 +224,13 @@ func (r *suiteRun) dump(when string) dumpOfAll {
 	h := r.awaitFullRedundancy()
 	file := r.Path("volume/dump.sql") // the standard output also has the progress
 	if out, err := r.client(r.Context(), h, "gs_dumpall", "--no-unlogged-table-data", "-f", file).CombinedOutput(); err != nil {
-		r.Fatalf("cannot dump %s %s: %v: %s", h, when, err, out[max(len(out)-2000, 0):])
+		r.Errorf("cannot dump %s %s: %v: %s", h, when, err, out[max(len(out)-2000, 0):])
 	}
 	out := r.ReadFile(h.Dir + "/volume/dump.sql")
-	d := dumpOfAll{h.Name + " " + when, slices.Sorted(strings.Lines(sequenceValue.ReplaceAllString(out, "$1)")))}
+	d := dumpOfAll{h.Name + " " + when, slices.Sorted(strings.Lines(sequenceValue.ReplaceAllString(out, "$1$2")))}
 	tables := strings.Count(out, "\nCOPY ")
 	if r.Note("the dump of %s has %d tables and %d lines", d.name, tables, len(d.lines)); tables == 0 {
-		r.Fatal("the dump has no table, want those of the workload")
+		r.Error("the dump has no table, want those of the workload")
 	}
 	return d
 }

@@ -114,7 +114,7 @@ func (l *lab) checkCommitsThatDoNotWait() {
 func (l *lab) checkUnloggedTables() {
 	primary := l.awaitFullRedundancy()
 	l.onSocket(primary, "CREATE UNLOGGED TABLE scratch AS SELECT 1 AS n")
-	l.succeed(primary, "restart", primary.Name, "--yes")
+	l.succeed(primary, "restart", primary.Name, "--primary", "--yes")
 	l.answers(l.awaitFullRedundancy(), "SELECT 'after a restart: ' || count(*) FROM scratch", ": 1")
 	l.succeed(primary, "stop", "--yes")
 	l.succeed(primary, "start", "--yes")
