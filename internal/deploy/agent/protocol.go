@@ -38,7 +38,7 @@ const (
 	OpUnpack    Op = "unpack"    // unpack the directory Text of the tar file in the body to Needs.Programs
 	OpWrite     Op = "write"     // save Data as the secret at the path Text
 	OpInstance  Op = "instance"  // create the instance on shared storage that Draft describes
-	OpConfigure Op = "configure" // replace the member file with Text, unless that is empty, and start or replace the manager
+	OpConfigure Op = "configure" // replace the member file with Text, unless that is empty, and start or replace the manager; with Args, test the repository first
 	OpStart     Op = "start"     // enable and start the unit
 	OpStop      Op = "stop"      // disable and stop the unit
 	OpRetire    Op = "retire"    // end the member's remaining processes, and set its file aside
@@ -118,7 +118,7 @@ type Facts struct {
 	Memory      uint64 // in bytes
 	Now         time.Time
 	Networks    []string // the addresses of its interfaces, with their prefix lengths
-	UsedIDs     []int    // of system users and groups
+	UsedIDs     []int    // of users
 	Installed   bool     // it has the program to install
 	Outdated    bool     // the manager runs another program than the installed one
 	Active      bool     // the unit runs
@@ -168,10 +168,11 @@ type View struct {
 	Exited       string // why the host's own manager is not running, if its unit has failed
 	Unavailable  string // why the store cannot be read; the other fields are then empty
 	Primary      string
-	Standby      bool   // it follows another cluster
-	Paired       bool   // it has a record of a standby cluster
-	Shadow       bool   // another tool controls the servers
-	Held         string // the pause, downtime or operation during which nothing may be changed
+	Standby      bool     // it follows another cluster
+	Paired       bool     // it has a record of a standby cluster
+	Shadow       bool     // another tool controls the servers
+	Held         string   // the pause, downtime or operation during which nothing may be changed
+	Alarms       []string // warnings and worse
 	Members      map[string]Member
 	Nodes        map[string]Node // of the embedded store
 	RestartOrder []string

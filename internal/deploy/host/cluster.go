@@ -95,6 +95,11 @@ func describe(s *ha.ClusterStatus, v *agent.View) {
 	if s.Pause != nil {
 		v.Held = "the cluster is paused; end that with gausskit " + map[bool]string{true: "start", false: "resume"}[s.Pause.Stopped]
 	}
+	for _, alarm := range s.ActiveAlarms() {
+		if alarm.Severity >= ha.SeverityWarning {
+			v.Alarms = append(v.Alarms, alarm.Text)
+		}
+	}
 	for _, name := range s.RestartOrder() {
 		v.RestartOrder = append(v.RestartOrder, string(name))
 	}

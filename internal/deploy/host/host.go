@@ -110,7 +110,7 @@ func (h *Host) change(ctx context.Context, r agent.Request, body io.Reader) erro
 	case agent.OpInstance:
 		return createInstance(ctx, r.Draft)
 	case agent.OpConfigure:
-		return h.configure(ctx, r.Text)
+		return h.configure(ctx, r.Text, len(r.Args) > 0)
 	case agent.OpStart:
 		return start(ctx, "start")
 	case agent.OpStop:

@@ -100,11 +100,18 @@ func createInstance(ctx context.Context, d *agent.Draft) error {
 }
 
 // configure checks the new file first, and goes back to the old one if the manager does not start.
-func (h *Host) configure(ctx context.Context, text string) error {
+func (h *Host) configure(ctx context.Context, text string, testsRepository bool) error {
 	const candidate = member.DefaultFile + ".new"
+	check := func(file string) error {
+		_, err := run(ctx, h.self, "member", "--check", "-c", file)
+		if err == nil && testsRepository {
+			_, err = run(ctx, h.self, "backup", "list", "-c", file)
+		}
+		return err
+	}
 	old, missing := os.ReadFile(member.DefaultFile)
 	if text == "" || text == string(old) {
-		if _, err := run(ctx, h.self, "member", "--check"); err != nil {
+		if err := check(member.DefaultFile); err != nil {
 			return err
 		}
 		return start(ctx, "restart")
@@ -112,7 +119,7 @@ func (h *Host) configure(ctx context.Context, text string) error {
 	if err := writeFile(candidate, []byte(text), 0o644); err != nil {
 		return err
 	}
-	if _, err := run(ctx, h.self, "member", "--check", "-c", candidate); err != nil {
+	if err := check(candidate); err != nil {
 		return errors.Join(err, os.Remove(candidate))
 	}
 	if err := keepForeign(old); err != nil {

@@ -89,13 +89,11 @@ func memory() uint64 {
 }
 
 func usedIDs() (ids []int) {
-	for _, name := range []string{"/etc/passwd", "/etc/group"} {
-		text, _ := os.ReadFile(name) // useradd reports a conflict
-		for line := range strings.Lines(string(text)) {
-			if fields := strings.Split(line, ":"); len(fields) > 2 {
-				id, _ := strconv.Atoi(fields[2]) // root's is taken anyway
-				ids = append(ids, id)
-			}
+	text, _ := os.ReadFile("/etc/passwd") // useradd reports a conflict
+	for line := range strings.Lines(string(text)) {
+		if fields := strings.Split(line, ":"); len(fields) > 2 {
+			id, _ := strconv.Atoi(fields[2]) // root's is taken anyway
+			ids = append(ids, id)
 		}
 	}
 	return ids
@@ -133,6 +131,10 @@ func inspect(ctx context.Context, n agent.Needs) agent.Findings {
 	i.HasStore = len(n.State) > 0 && exists(filepath.Join(n.State[len(n.State)-1], "etcd"))
 	i.Directories = slices.DeleteFunc(slices.Clone(n.Tablespaces), exists)
 	i.add(n.Repository != "" && !exists(n.Repository), "the backup repository %s does not exist; mount the shared directory on every host", n.Repository)
+	if i.ID != 0 && exists(n.Repository) && !isUnclaimed(n.Repository) {
+		err := checkRepository(ctx, n)
+		i.add(err != nil, "%v", err)
+	}
 	i.Files = map[string]string{}
 	for _, path := range n.Files {
 		content, err := readSecret(path)

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/deploy/agent"
 	"github.com/gausskit/gausskit/internal/deploy/keys"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/command"
 	"github.com/gausskit/gausskit/internal/host/privilege"
 	"github.com/gausskit/gausskit/internal/host/smallfile"
 )
@@ -67,7 +68,10 @@ func createUser(ctx context.Context, n agent.Needs) error {
 	}
 	group, account := []string{"--system"}, []string{"--system", "--create-home", "--shell", "/bin/bash", "--gid", n.User}
 	if n.ID != 0 {
-		group, account = append(group, "--gid", strconv.Itoa(n.ID)), append(account, "--uid", strconv.Itoa(n.ID))
+		account = append(account, "--uid", strconv.Itoa(n.ID))
+	}
+	if _, free := user.LookupGroupId(strconv.Itoa(n.ID)); free != nil {
+		group = append(group, "--gid", strconv.Itoa(n.ID))
 	}
 	if _, err := user.LookupGroup(n.User); err != nil {
 		if _, err := run(ctx, "groupadd", append(group, n.User)...); err != nil {
@@ -200,7 +204,32 @@ func provide(ctx context.Context, n agent.Needs) error {
 			return err
 		}
 	}
+	if n.Repository == "" {
+		return nil
+	}
+	return checkRepository(ctx, n)
+}
+
+// checkRepository tests that the server's user can write to the directory for backups.
+func checkRepository(ctx context.Context, n agent.Needs) error {
+	u, err := user.Lookup(n.User)
+	if err != nil {
+		return err
+	}
+	as, err := command.AsUser(u)
+	if err != nil {
+		return err
+	}
+	if _, err := (command.Cmd{Path: "/bin/sh", Args: []string{"-c", `test -w "$0" -a -x "$0"`, n.Repository}, User: as}).Run(ctx); err != nil {
+		return fmt.Errorf("the user %s (ID %s) cannot write to the backup repository %s; it needs the same ID on all hosts", n.User, u.Uid, n.Repository)
+	}
 	return nil
+}
+
+// isUnclaimed reports whether a directory is empty, belongs to root, and is not open to all users.
+func isUnclaimed(dir string) bool {
+	info, err := os.Stat(dir)
+	return err == nil && !atomicfile.OwnerOf(info).Set && info.Mode()&0o002 == 0 && isEmpty(dir)
 }
 
 // giveDirectory creates a directory for a user, or hands over an empty one that only root can write.
@@ -210,9 +239,8 @@ func giveDirectory(dir string, owner atomicfile.Owner) error {
 		return err
 	}
 	return privilege.Pin(dir, func(pinned string) error {
-		info, err := os.Stat(pinned)
-		if err != nil || atomicfile.OwnerOf(info).Set || info.Mode()&0o002 != 0 || !isEmpty(pinned) {
-			return err
+		if !isUnclaimed(pinned) {
+			return nil
 		}
 		if err := os.Chmod(pinned, 0o700); err != nil {
 			return err

@@ -199,8 +199,14 @@ func (r *Rollout) commit(ctx context.Context, s *site, say func(plan.Advance)) (
 	settle := slices.ContainsFunc(s.established(), func(n *node) bool { return !n.facts.Installed })
 	for range wait.Attempts(ctx, wait.Every(time.Second)) {
 		view, failed := r.await(ctx, goal{nodes: s.nodes, settle: settle}, say)
-		if failed != nil || view.Standby || view.Shadow {
+		if failed != nil {
 			return failed
+		}
+		for _, alarm := range view.Alarms {
+			say(plan.Advance{Text: "alarm: " + alarm})
+		}
+		if view.Standby || view.Shadow {
+			return nil
 		}
 		err = fmt.Errorf("%s has no primary", s.Cluster)
 		if s.find(view.Primary) != nil {

@@ -79,8 +79,8 @@ func (p *planner) userID(n *node) int {
 		if isFree(other.findings.ID, n) {
 			return other.findings.ID
 		}
-		if n.findings.ID == 0 && n.want["backupRepository.location"] != "" {
-			p.note("warning: the ID %d of the user %s is taken on %s, which may then lack access to shared backups", other.findings.ID, n.needs.User, n.Name)
+		if n.findings.ID == 0 && n.needs.Repository != "" {
+			p.note("warning: the ID %d of the user %s is taken on %s, which may then lack access to the backups", other.findings.ID, n.needs.User, n.Name)
 		}
 		return 0
 	}
@@ -209,12 +209,21 @@ func (p *planner) update(n *node, config keys.Keys) (ops []plan.Op) {
 	if state.isStale && !n.facts.Installed {
 		ops = append(ops, installProgram(n))
 	}
-	ops = append(slices.Concat(ops, p.copySecrets(n)), send(what, n, agent.Request{Op: agent.OpConfigure, Text: text}))
+	ops = append(slices.Concat(ops, p.copySecrets(n)), send(what, n, configure(text, changes)))
 	ops[0] = before(n, p.record(n), ops[0])
 	record.Previous, record.Pending = nil, false
 	record.Foreign = record.Foreign && text == ""
 	*state = hostState{config: config, record: *record, isActive: true}
 	return ops
+}
+
+// configure returns the request that starts a manager with a file, in which some keys are new.
+func configure(text string, changes keys.Keys) agent.Request {
+	r := agent.Request{Op: agent.OpConfigure, Text: text}
+	if len(changes.Only("backupRepository.location", "backupRepository.s3")) > 0 && strings.Contains(text, "\nbackupRepository:") {
+		r.Args = []string{"repository"}
+	}
+	return r
 }
 
 // revive starts the members whose units have stopped, all at once, because each may need the others for a majority.
@@ -314,16 +323,16 @@ func (p *planner) start(s *site) {
 		state := p.state[n]
 		text, err := state.record.Config.MemberFile()
 		p.problems.add(err != nil, n, "its member file would be invalid until other members have left; remove those first: %w", err)
-		configure := send("write the member file, and start the member", n, agent.Request{Op: agent.OpConfigure, Text: text})
+		begin := send("write the member file, and start the member", n, configure(text, state.record.Config))
 		if n.facts.Active && len(differences(n.facts.Config, state.record.Config)) == 0 && n.facts.Installed && !n.facts.Outdated {
-			configure = send("let the member continue", n, agent.Request{Op: agent.OpStart}) // it may be copying the database
+			begin = send("let the member continue", n, agent.Request{Op: agent.OpStart}) // it may be copying the database
 		}
 		state.record.Previous, state.record.Pending = nil, false
 		*state = hostState{config: state.record.Config, record: state.record, isActive: true}
 		if s.exists() {
-			p.add("add", n, false, p.join(n, configure)...)
+			p.add("add", n, false, p.join(n, begin)...)
 		} else {
-			p.add("start", n, i > 0, configure)
+			p.add("start", n, i > 0, begin)
 		}
 	}
 	if len(joiners) > 0 && !s.exists() {
@@ -331,8 +340,8 @@ func (p *planner) start(s *site) {
 	}
 }
 
-func (p *planner) join(n *node, configure plan.Op) []plan.Op {
-	ops := []plan.Op{configure, p.awaitOp([]*node{n})}
+func (p *planner) join(n *node, begin plan.Op) []plan.Op {
+	ops := []plan.Op{begin, p.awaitOp([]*node{n})}
 	if !p.file.DCF || n.Witness {
 		return ops
 	}
