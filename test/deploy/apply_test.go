@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/deploy/agent"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/internal/version"
 	"github.com/gausskit/gausskit/test/fixture"
@@ -29,7 +30,9 @@ func TestBareHostsSurviveReboots(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			l := newLab(t, c.engine, 3)
 			l.describe(c.members, c.line, "tablespaces: [/data/ts1]")
-			l.apply("4.0 GiB of memory", "shared_buffers 1024MB")
+			began := time.Now()
+			out := l.expect(0, "apply cluster.yaml --yes", "4.0 GiB of memory", "shared_buffers 1024MB")
+			t.Logf("the command took %.1f s besides waiting for the servers", time.Since(began).Seconds()-secondOf(out, "check")+secondOf(out, "wait for"))
 			first := l.hosts[0]
 			l.startWriter(3)
 			if got := l.on(first, "gausskit sql 'SHOW shared_buffers' -- -At"); got != "1GB" {
@@ -53,6 +56,32 @@ func TestBareHostsSurviveReboots(t *testing.T) {
 			}
 			l.expect(0, "apply cluster.yaml", "nothing to do")
 		})
+	}
+}
+
+// secondOf returns the time at which the command has begun a step.
+func secondOf(output, step string) (second float64) {
+	before, _, _ := strings.Cut(output, " s  "+step)
+	_, _ = fmt.Sscan(before[strings.LastIndex(before, "\n"):], &second) // it is only logged
+	return second
+}
+
+func TestSudoWithAPassword(t *testing.T) {
+	l := newLab(t, "postgresql", 1)
+	l.on(l.hosts[0], "echo 'admin ALL=(ALL) ALL' >/etc/sudoers.d/admin; echo admin:correct-horse | chpasswd -c SHA512; usermod -s /bin/dash admin")
+	program, err := agent.ReadProgram(l.program)
+	testkit.Must(t, err)
+	dial := func(password string) (*agent.Session, error) {
+		return agent.Dial(t.Context(), agent.SSH{Config: l.path("ssh_config")}, "10.0.0.11", program, func() (string, error) { return password, nil })
+	}
+	if _, err := dial("wrong"); err == nil || !strings.Contains(err.Error(), "sudo rejects") {
+		t.Errorf("Dial with a wrong password = %v, want a rejection", err)
+	}
+	session, err := dial("correct-horse")
+	testkit.Must(t, err)
+	defer session.Close()
+	if _, err := session.Call(t.Context(), agent.Request{Op: agent.OpLock}, nil); err != nil {
+		t.Errorf("locking the host, which needs root, failed: %v", err)
 	}
 }
 
@@ -170,6 +199,9 @@ func TestTLSAndRemovalUnderAWriter(t *testing.T) {
 			l.Errorf("max_connections and ssl = %q, want 300 and on", got)
 		}
 		l.awaitHealth(first)
+		if status := l.on(first, "gausskit status"); strings.Contains(status, "restart pending") {
+			l.Errorf("a restart is still pending:\n%s", status)
+		}
 		remaining := strings.Replace("m1 m2 m4", l.primary(first), "", 1)
 		l.describe(remaining+" w3", "tls: true", "server: {parameters: {max_connections: 300}}")
 		l.apply("switching over")

@@ -227,7 +227,7 @@ func (l *lab) send(h *host, from, to string) {
 
 func (l *lab) showLogs() {
 	for i, h := range l.hosts {
-		script := "journalctl -q -u gausskit-member -n 25 -o cat | cut -c1-400; tail -n 5 /var/lib/gausskit/data.run/server.log"
+		script := "journalctl -q -u gausskit-member -n 15 -o cat | cut -c1-400; tail -n 5 /var/lib/gausskit/data.run/server.log"
 		if i == 0 {
 			script += "; gausskit status"
 		}

@@ -53,7 +53,7 @@ func (g goal) obstacles(v *agent.View) (list []string) {
 	return list
 }
 
-// await returns the first view that meets a goal. It waits for as long as a member copies the database.
+// await returns the first view that meets a goal. It waits for as long as a member copies the database, or reaches new states.
 func (r *Rollout) await(ctx context.Context, g goal, say func(plan.Advance)) (*agent.View, error) {
 	patience := cmp.Or(r.options.Patience, 10*time.Minute)
 	request := agent.Request{Op: agent.OpView}
@@ -61,7 +61,7 @@ func (r *Rollout) await(ctx context.Context, g goal, say func(plan.Advance)) (*a
 		request.Args = []string{"settle"}
 	}
 	progressed, said := time.Now(), time.Now()
-	turn := 0
+	turn, seen := 0, map[string]bool{}
 	for range wait.Attempts(ctx, wait.Doubling(50*time.Millisecond, time.Second/2)) {
 		asked := g.nodes[turn%len(g.nodes)] // only a host itself knows that its unit has failed
 		turn++
@@ -76,8 +76,8 @@ func (r *Rollout) await(ctx context.Context, g goal, say func(plan.Advance)) (*a
 			return view, nil
 		case view.Exited != "":
 			return nil, fmt.Errorf("%v: the manager has exited: %s", asked, view.Exited)
-		case slices.ContainsFunc(g.nodes, func(n *node) bool { return view.Members[n.Name].Working }):
-			progressed = time.Now()
+		case !seen[why] || slices.ContainsFunc(g.nodes, func(n *node) bool { return view.Members[n.Name].Working }):
+			progressed, seen[why] = time.Now(), true
 		case time.Since(progressed) > patience:
 			return nil, fmt.Errorf("no progress for %v: %s", patience, why)
 		}

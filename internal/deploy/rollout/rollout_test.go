@@ -253,6 +253,52 @@ func TestGrowingAPairChangesItsDurability(t *testing.T) {
 	}
 }
 
+func TestPairWithDevicesGrows(t *testing.T) {
+	l := newLab(t)
+	agent := l.write("fence_test", `#!/bin/sh
+echo '<resource-agent><parameters><parameter name="plug" required="1"/><parameter name="password"/><parameter name="power_wait"/></parameters>
+<actions><action name="reboot"/><action name="off"/><action name="status"/></actions></resource-agent>'`)
+	testkit.Must(t, os.Chmod(agent, 0o700))
+	fence := func(members ...int) string {
+		var hosts []string
+		for _, i := range members {
+			hosts = append(hosts, fmt.Sprintf("{member: m%d, options: {plug: %[1]d}}", i))
+		}
+		return fmt.Sprintf("fence: {agent: %s, secrets: {password: {file: s3-key}}, hosts: [%s]}", agent, strings.Join(hosts, ", "))
+	}
+	l.apply(gauss("m1 m2", fence(1, 2)))
+	for _, want := range []string{"fencing: device", "ttl: 15s", "power_wait: '0'", "file: /etc/gausskit/secrets/s3-key"} {
+		if file := l.MemberFile(address(1)); !strings.Contains(file, want) {
+			t.Errorf("the member file lacks %q:\n%s", want, file)
+		}
+	}
+	l.checkExport()
+	l.refuses(gauss(three, fence(1, 2)), "the host of m3")
+	if p := l.apply(gauss(three, fence(1, 2, 3))); !strings.Contains(p.String(), "ttl: 15s -> (not set)") {
+		t.Errorf("the plan keeps the timing of two hosts:\n%s", p)
+	}
+	l.apply(gauss("m2 m3 m4", fence(2, 3, 4)))
+}
+
+func TestChangedSecretIsCopied(t *testing.T) {
+	l := newLab(t)
+	l.apply(gauss(three, bucket))
+	l.write("s3-key", "another key")
+	if p := l.apply(gauss(three, bucket)); strings.Count(p.String(), "write the secrets s3-key") != 3 {
+		t.Errorf("the plan does not copy the key to three hosts:\n%s", p)
+	}
+}
+
+func TestKeysOfOneHostAreExported(t *testing.T) {
+	l := newLab(t)
+	l.apply(`{cluster: orders, engine: postgresql, dataDir: /srv/db/data, setup: {roles: null, databases: []}, server: {parameters: {shared_buffers: null}}, hosts: [
+	  {name: m1, address: 10.0.0.1, tags: {zone: a}}, {name: m2, address: '10.0.0.2:5433', dataDir: /data/m2, server: {parameters: {log_line_prefix: '%m '}}}]}`)
+	if file := l.MemberFile(address(1)); strings.Contains(file, "shared_buffers") || strings.Contains(file, "setup:") {
+		t.Errorf("the member file has the defaults that the cluster file removes:\n%s", file)
+	}
+	l.checkExport()
+}
+
 func TestEditedFileIsReported(t *testing.T) {
 	l := newLab(t)
 	l.apply(gauss(three))
