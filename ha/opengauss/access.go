@@ -47,7 +47,7 @@ func (mc *managedConfig) admit(ctx context.Context, strict bool) error {
 
 // SetAccess replaces all of [Config].Access while the server is running. New sessions use the rules
 // a moment later. If SetAccess returns an error, the old rules remain in effect. A stopped server
-// gets the rules when it starts.
+// gets the rules when it starts. With DCF, a running server also gets the channels to [Config].Peers.
 //
 // The rules apply only to this Engine. A restarted program must pass them in its Config.
 func (e *Engine) SetAccess(ctx context.Context, rules []string) error {
@@ -67,6 +67,9 @@ func (e *Engine) SetAccess(ctx context.Context, rules []string) error {
 		srv, err := e.procs.Find()
 		if err == nil && srv.Astray {
 			err = errAstray
+		}
+		if err == nil && e.cfg.DCF && srv.PID != 0 {
+			err = e.managed.writeGroupChannels(ctx)
 		}
 		if err == nil {
 			err = e.managed.admit(ctx, srv.PID != 0)

@@ -4,12 +4,15 @@
 package opengauss
 
 import (
+	"context"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -151,4 +154,18 @@ func withCascadeFlag(value string, flag bool) string {
 		value += " " + replconn.KeyIsCascade + "=true"
 	}
 	return value
+}
+
+// writeGroupChannels gives a running server of a DCF group the channels to its peers. A new member can copy the
+// database only from a server that has a channel to it, and no change of role rewrites them in this mode.
+func (mc *managedConfig) writeGroupChannels(ctx context.Context) error {
+	channels, err := mc.channels(duty{})
+	if err != nil {
+		return err
+	}
+	return mc.conf.Edit(ctx, func(f *conf.File) error {
+		placed := maps.Clone(channels)
+		placeChannels(f, placed, duty{})
+		return gsconf.SetChanged(f, placed)
+	})
 }
