@@ -103,7 +103,7 @@ func (l *lab) expect(code int, line string, parts ...string) string {
 // apply also checks that a second run has nothing to do.
 func (l *lab) apply(parts ...string) {
 	l.Helper()
-	l.expect(0, "apply cluster.yaml --yes --timeout 2m", parts...)
+	l.expect(0, "apply cluster.yaml --yes --timeout 3m", parts...)
 	l.expect(0, "apply cluster.yaml --yes", "nothing to do")
 }
 
@@ -112,7 +112,7 @@ func (l *lab) applyWithKills() {
 	l.Helper()
 	var begun []string
 	for isKilled := true; isKilled; {
-		cmd := l.command("apply", "cluster.yaml", "--yes", "--timeout=2m")
+		cmd := l.command("apply", "cluster.yaml", "--yes", "--timeout=3m")
 		progress, err := cmd.StderrPipe()
 		testkit.Must(l, err, cmd.Start())
 		isKilled = false

@@ -208,7 +208,7 @@ func (r *reading) overlay(section string, c member.Config) keys.Keys {
 	given := k.Names()
 	for _, mentioned := range r.mentioned {
 		key, ok := strings.CutPrefix(mentioned, configfile.Below(section, ""))
-		hasValue := slices.ContainsFunc(given, func(name string) bool { return keys.Within(name, key) })
+		hasValue := !r.document.IsNull(mentioned) && slices.ContainsFunc(given, func(name string) bool { return keys.Within(name, key) })
 		isSection := slices.ContainsFunc(r.mentioned, func(other string) bool { return strings.HasPrefix(other, mentioned+".") }) || key == "tls"
 		if ok && !hasValue && !isSection && !strings.Contains(key, "[") {
 			k[key] = keys.Unset

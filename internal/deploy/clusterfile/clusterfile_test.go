@@ -28,7 +28,7 @@ func TestCompleteFile(t *testing.T) {
 	want := keys.Keys{
 		"backupRepository.location": `"s3://backups/production"`, "backupRepository.retention": `"14d"`,
 		"backupRepository.s3.accessKey": `{"file":"/etc/gausskit/secrets/access-key"}`, "backupRepository.s3.secretKey": `{"env":"KEY"}`,
-		"server.parameters.pg_stat_statements.max": `"100"`, "server.parameters.shared_buffers": `""`, "server.access": keys.Unset, "tls.names": `["db.example.com"]`,
+		"server.parameters.pg_stat_statements.max": `"100"`, "server.parameters.shared_buffers": keys.Unset, "server.access": keys.Unset, "tls.names": `["db.example.com"]`,
 	}
 	if !maps.Equal(first.Keys, want) {
 		t.Errorf("the keys for all hosts = %v\nwant %v", first.Keys, want)

@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -210,6 +211,9 @@ func run(ctx context.Context, name string, args ...string) (string, error) {
 		return string(out), nil
 	}
 	lines := strings.Split(strings.TrimSpace(messages.String()), "\n")
+	lines = slices.DeleteFunc(lines, func(line string) bool { // gausskit's own remarks
+		return strings.HasPrefix(line, "warning: ") || strings.HasPrefix(line, "note: ") || strings.HasSuffix(line, "--help for usage.")
+	})
 	return string(out), fmt.Errorf("%s: %w: %s", filepath.Base(name), err, strings.Join(lines[max(0, len(lines)-6):], "\n"))
 }
 

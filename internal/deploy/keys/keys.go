@@ -122,14 +122,13 @@ func (k Keys) Without(sections ...string) Keys {
 	return out
 }
 
-// With returns a copy in which the overlays replace values. [Unset] removes a key, and so does an empty text, unless
-// it is the first value of a parameter.
+// With returns a copy in which the overlays replace values. [Unset] removes a key.
 func (k Keys) With(overlays ...Keys) Keys {
 	out := Keys{}
 	maps.Copy(out, k)
 	for _, overlay := range overlays {
 		for key, value := range overlay {
-			if value == Unset || (value == `""` && out[key] != "") {
+			if value == Unset {
 				delete(out, key)
 			} else {
 				out[key] = value

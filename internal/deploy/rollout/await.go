@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/gausskit/gausskit/internal/deploy/agent"
 	"github.com/gausskit/gausskit/internal/host/wait"
@@ -71,13 +72,14 @@ func (r *Rollout) await(ctx context.Context, g goal, say func(plan.Advance)) (*a
 		}
 		view := reply.View
 		why := strings.Join(g.obstacles(view), "; ")
+		state := strings.Join(strings.FieldsFunc(why, unicode.IsDigit), "") // a message may have the time of a retry
 		switch {
 		case why == "":
 			return view, nil
 		case view.Exited != "":
 			return nil, fmt.Errorf("%v: the manager has exited: %s", asked, view.Exited)
-		case !seen[why] || slices.ContainsFunc(g.nodes, func(n *node) bool { return view.Members[n.Name].Working }):
-			progressed, seen[why] = time.Now(), true
+		case !seen[state] || slices.ContainsFunc(g.nodes, func(n *node) bool { return view.Members[n.Name].Working }):
+			progressed, seen[state] = time.Now(), true
 		case time.Since(progressed) > patience:
 			return nil, fmt.Errorf("no progress for %v: %s", patience, why)
 		}

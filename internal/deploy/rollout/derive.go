@@ -238,7 +238,7 @@ func (r *Rollout) sizeOf(n *node) keys.Keys {
 	switch {
 	case n.facts.Record != nil:
 		return n.facts.Record.Sized
-	case !n.isNew() || n.Witness || n.given().Is("shadow"):
+	case !n.isNew() || n.Witness || n.given().Is("shadow") || r.describes:
 		return nil
 	}
 	least, shared := n.facts.Memory, ""

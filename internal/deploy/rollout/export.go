@@ -162,6 +162,7 @@ func (r *Rollout) describe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.describes = true
 	r.describeKind(actual)
 	for _, s := range r.sites {
 		members := where(s.nodes, hasDatabase)

@@ -46,14 +46,15 @@ type Options struct {
 type Rollout struct {
 	Plan plan.Plan
 
-	options  Options
-	file     *clusterfile.File
-	program  agent.Program
-	archive  *archive.Archive // nil unless a host needs it
-	sites    []*site
-	problems problems
-	notes    []string
-	secrets  secrets
+	options   Options
+	file      *clusterfile.File
+	program   agent.Program
+	archive   *archive.Archive // nil unless a host needs it
+	sites     []*site
+	describes bool // the file is being derived from servers that exist
+	problems  problems
+	notes     []string
+	secrets   secrets
 }
 
 // site is a cluster of the file.

@@ -80,6 +80,7 @@ type Document struct {
 	at     map[string]position // by key
 	found  []*Problem
 	meant  []string
+	nulls  []string
 }
 
 // Has reports whether the file mentions a key.
@@ -93,6 +94,9 @@ func (o *Document) Has(key string) bool {
 
 // Keys returns all keys that the file mentions, including sections and the items of lists.
 func (o *Document) Keys() []string { return slices.Sorted(maps.Keys(o.at)) }
+
+// IsNull reports whether the file gives a key the value null.
+func (o *Document) IsNull(key string) bool { return slices.Contains(o.nulls, key) }
 
 // position is a location in the text that was passed to the YAML parser.
 type position struct{ line, column int }

@@ -83,6 +83,7 @@ func (r *reader) value(n *yaml.Node, key string, v reflect.Value) {
 		return
 	}
 	if n.Kind == yaml.ScalarNode && n.Tag == "!!null" {
+		r.origin.nulls = append(r.origin.nulls, key)
 		return // the same as an omitted key
 	}
 	switch {
