@@ -210,6 +210,29 @@ func TestTLSAndRemovalUnderAWriter(t *testing.T) {
 	})
 }
 
+func TestLostHostsAreReplaced(t *testing.T) {
+	eachEngine(t, 4, func(l *lab) {
+		l.describe("m1 m2 m3")
+		l.apply()
+		l.startWriter(4)
+		l.powerOff(l.hosts[2])
+		l.edit("10.0.0.13", "10.0.0.14")
+		testkit.Await(l, time.Minute, "the loss of m3 to show", func() bool {
+			out, _ := l.try(l.hosts[0], "gausskit status") // it may fail during an election
+			return strings.Contains(out, "manager-down")
+		})
+		l.apply("m3 (10.0.0.13) is unreachable")
+		l.verify("a new host with another address")
+
+		l.powerOff(l.hosts[1])
+		l.format(l.hosts[1])
+		l.boot(l.hosts[1])
+		l.apply("add m2")
+		l.verify("a new host with the same address")
+		l.awaitHealth(l.hosts[1])
+	})
+}
+
 func TestGroupGrowsAndShrinks(t *testing.T) {
 	l := newLab(t, "opengauss", 4)
 	l.describe("m1 m2 m3", "dcf: true")
@@ -255,6 +278,9 @@ func TestMistakesChangeNothing(t *testing.T) {
 	l.write(l.path("foreign"), string(program), 0o755)
 	l.describe("m3", "gausskit: foreign")
 	l.expect(3, "apply cluster.yaml --yes", "m3 (10.0.0.13): the host's architecture is")
+	l.describe("m1 m3")
+	l.edit("name: m1,", "name: m1, ssh: 10.0.0.13,")
+	l.expect(3, "apply cluster.yaml --yes", "ssh reaches the same host as for another entry")
 	l.describe("m3", "tsl: true")
 	l.expect(2, "apply cluster.yaml --yes", "tsl: no such key; did you mean tls?")
 	l.describe("m3")

@@ -5,7 +5,7 @@
 // sshd, and has no access to the internet.
 //
 // The tests need root, systemd-nspawn, debootstrap and ssh. The first run builds the hosts' image in
-// /var/cache/gausskit. Those on openGauss also need its archive in GAUSSKIT_ARCHIVE.
+// /var/cache/gausskit. Those on openGauss also need GAUSSHOME, or an archive in GAUSSKIT_ARCHIVE.
 //
 //	go test -C test -tags long -v -timeout 0 ./deploy
 package deploy

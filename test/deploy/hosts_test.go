@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -32,10 +33,18 @@ func TestMain(m *testing.M) {
 	if err := buildImage(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 	}
+	dir, err := os.MkdirTemp("", "gausskit-")
+	if home := os.Getenv("GAUSSHOME"); err == nil && home != "" && os.Getenv("GAUSSKIT_ARCHIVE") == "" {
+		archive := filepath.Join(dir, "opengauss.tar")
+		err = errors.Join(exec.Command("tar", "-C", home, "-cf", archive, ".").Run(), os.Setenv("GAUSSKIT_ARCHIVE", archive))
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "cannot pack GAUSSHOME:", err)
+	}
 	const network = `ip link set lo up && ip link add hosts type bridge && ip address add 10.0.0.254/24 dev hosts && ip link set hosts up && exec "$@"`
 	cmd := exec.Command("unshare", append([]string{"--net", "sh", "-c", network, "sh"}, os.Args...)...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), isolated+"=1"), os.Stdout, os.Stderr
-	if err := cmd.Run(); err != nil {
+	if err := errors.Join(cmd.Run(), os.RemoveAll(dir)); err != nil {
 		os.Exit(1)
 	}
 }
@@ -130,26 +139,9 @@ func (l *lab) addHosts(count int) {
 	l.write(l.path("known_hosts"), "10.0.0.* "+l.read(l.path("host-key.pub")), 0o600)
 	l.write(l.path("ssh_config"), fmt.Sprintf("User admin\nIdentityFile %s\nUserKnownHostsFile %s\n", l.path("user-key"), l.path("known_hosts")), 0o600)
 	testkit.Must(l, os.Mkdir(l.path("backup"), 0o755))
-	_, memory, _ := strings.Cut(l.read("/proc/meminfo"), "\n")
 	for i := range count {
 		h := &host{name: fmt.Sprintf("h%d-%d", os.Getpid(), i+1), address: fmt.Sprint("10.0.0.", 11+i), dir: l.path(fmt.Sprint("host", i+1))}
-		for path, text := range map[string]string{
-			"etc/systemd/system/machine.service": fmt.Sprintf(machineUnit, h.address),
-			"etc/meminfo":                        "MemTotal:        4194304 kB\n" + memory,
-			"etc/hostname":                       h.name + "\n",
-			"etc/hosts":                          "127.0.0.1 localhost\n" + h.address + " " + h.name + "\n",
-			"etc/machine-id":                     fmt.Sprintf("%032d\n", i+1),
-			"etc/passwd":                         l.read(image()+"/etc/passwd") + "admin:*:1000:100::/:/bin/bash\n",
-			"etc/sudoers.d/admin":                "admin ALL=(ALL) NOPASSWD: ALL\n",
-			"etc/ssh/keys":                       l.read(l.path("user-key.pub")),
-			"etc/ssh/sshd_config.d/test.conf":    "AuthorizedKeysFile /etc/ssh/keys\nHostKey /etc/ssh/test-key\n",
-		} {
-			l.write(filepath.Join(h.dir, "upper", path), text, 0o644)
-		}
-		l.write(h.dir+"/upper/etc/ssh/test-key", l.read(l.path("host-key")), 0o600)
-		wants := h.dir + "/upper/etc/systemd/system/sysinit.target.wants"
-		testkit.Must(l, os.Mkdir(h.dir+"/work", 0o755), os.Mkdir(h.dir+"/root", 0o755), os.Mkdir(wants, 0o755))
-		testkit.Must(l, os.Symlink("../machine.service", wants+"/machine.service"))
+		l.format(h)
 		l.hosts = append(l.hosts, h)
 	}
 	l.Cleanup(func() {
@@ -159,6 +151,29 @@ func (l *lab) addHosts(count int) {
 		l.powerOff(l.hosts...)
 	})
 	l.boot(l.hosts...)
+}
+
+// format gives a host that is off a new disk.
+func (l *lab) format(h *host) {
+	testkit.Must(l, os.RemoveAll(h.dir))
+	_, memory, _ := strings.Cut(l.read("/proc/meminfo"), "\n")
+	for path, text := range map[string]string{
+		"etc/systemd/system/machine.service": fmt.Sprintf(machineUnit, h.address),
+		"etc/meminfo":                        "MemTotal:        4194304 kB\n" + memory,
+		"etc/hostname":                       h.name + "\n",
+		"etc/hosts":                          "127.0.0.1 localhost\n" + h.address + " " + h.name + "\n",
+		"etc/machine-id":                     fmt.Sprintf("%032x\n", rand.Uint64()),
+		"etc/passwd":                         l.read(image()+"/etc/passwd") + "admin:*:1000:100::/:/bin/bash\n",
+		"etc/sudoers.d/admin":                "admin ALL=(ALL) NOPASSWD: ALL\n",
+		"etc/ssh/keys":                       l.read(l.path("user-key.pub")),
+		"etc/ssh/sshd_config.d/test.conf":    "AuthorizedKeysFile /etc/ssh/keys\nHostKey /etc/ssh/test-key\n",
+	} {
+		l.write(filepath.Join(h.dir, "upper", path), text, 0o644)
+	}
+	l.write(h.dir+"/upper/etc/ssh/test-key", l.read(l.path("host-key")), 0o600)
+	wants := h.dir + "/upper/etc/systemd/system/sysinit.target.wants"
+	testkit.Must(l, os.Mkdir(h.dir+"/work", 0o755), os.Mkdir(h.dir+"/root", 0o755), os.Mkdir(wants, 0o755))
+	testkit.Must(l, os.Symlink("../machine.service", wants+"/machine.service"))
 }
 
 func (l *lab) boot(hosts ...*host) {

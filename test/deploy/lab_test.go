@@ -39,7 +39,7 @@ type lab struct {
 func newLab(t *testing.T, engine string, hosts int) *lab {
 	need(t)
 	if engine == "opengauss" && os.Getenv("GAUSSKIT_ARCHIVE") == "" {
-		longtest.Skip(t, "GAUSSKIT_ARCHIVE names no archive of openGauss")
+		longtest.Skip(t, "neither GAUSSHOME nor GAUSSKIT_ARCHIVE is set")
 	}
 	dir, err := os.MkdirTemp("/var/tmp", "gausskit-hosts-") // an overlay needs a real file system
 	testkit.Must(t, err)
@@ -137,7 +137,8 @@ func (l *lab) awaitHealth(h *host) {
 	l.Helper()
 	var out string
 	err := testkit.Retry(3*time.Minute, time.Second, func() (err error) {
-		out, err = l.try(h, "gausskit status --check --severity warning && gausskit store status --check")
+		out, err = l.try(h, `gausskit status --check --severity warning && gausskit store status --check && s=$(gausskit status -o json) &&
+			grep -q '^  "writable": true' <<<$s && [ $(grep -c '"streaming": false' <<<$s) = 1 ]`)
 		return err
 	})
 	if err != nil {

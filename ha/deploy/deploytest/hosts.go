@@ -189,7 +189,7 @@ func (s *session) Do(_ context.Context, r agent.Request, _ io.Reader) (reply age
 func (s *session) observe(digest string) agent.Facts {
 	f := agent.Facts{
 		Machine: "amd64", Memory: 32 << 30, Now: time.Now(), Networks: []string{s.address + "/24"}, Record: s.record,
-		Installed: s.installed == digest, Active: s.manager != nil, Outdated: s.manager != nil && s.program != s.installed,
+		Installed: s.installed == digest, Active: s.manager != nil, Enabled: true, Outdated: s.manager != nil && s.program != s.installed,
 	}
 	var err error
 	if f.Config, err = s.config(); err != nil {

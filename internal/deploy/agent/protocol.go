@@ -76,7 +76,7 @@ type Request struct {
 // Reply is the answer to a request.
 type Reply struct {
 	Error    string    `json:",omitempty"`
-	Busy     bool      `json:",omitempty"` // the error is that another run has the lock
+	Busy     bool      `json:",omitempty"` // the error is that another run has the lock; Data has its name
 	Facts    Facts     `json:",omitzero"`
 	Keys     keys.Keys `json:",omitempty"`
 	Findings Findings  `json:",omitzero"`
@@ -125,6 +125,7 @@ type Facts struct {
 	Enabled     bool
 	Config      keys.Keys // of the member file; nil if there is none, or if it is invalid
 	Invalid     string    // the mistakes in the member file
+	Annotated   bool      // the member file has comments or a layout that a run would not write
 	Record      *Record
 	Tablespaces []string // those outside the data directory
 	Problems    []string // what rules the host out

@@ -68,8 +68,8 @@ func (h *Host) Do(ctx context.Context, r agent.Request, body io.Reader) (reply a
 		err = h.takeLock(ctx, r.Text)
 		reply.Busy = errors.Is(err, filelock.ErrHeld)
 		if reply.Busy {
-			holder, _ := os.ReadFile(lockFile) // the name is optional
-			err = fmt.Errorf("started by %s", holder)
+			reply.Data, _ = os.ReadFile(lockFile) // the name is optional
+			err = fmt.Errorf("started by %s", reply.Data)
 		}
 	case agent.OpObserve:
 		reply.Facts, err = h.observe(ctx)

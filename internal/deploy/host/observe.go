@@ -51,6 +51,9 @@ func (h *Host) observe(ctx context.Context) (f agent.Facts, err error) {
 	switch {
 	case err == nil:
 		f.Config, f.Tablespaces = keys.Of(c), tablespaces(c.DataDir)
+		text, _ := os.ReadFile(member.DefaultFile) // after a failure, a copy is kept
+		plain, _ := f.Config.MemberFile()
+		f.Annotated = string(text) != plain
 	case !errors.Is(err, fs.ErrNotExist):
 		f.Invalid = err.Error()
 	}

@@ -72,7 +72,9 @@ func (p *planner) initialState(n *node) *hostState {
 		state.record = *n.facts.Record
 	}
 	record := &state.record
-	record.Foreign = n.current() != nil && (record.Foreign || n.isEdited())
+	hasOwnSettings := len(record.Config.Only(initialKeys...).Changes(n.facts.Config.Only(initialKeys...))) > 0 && !record.Pending
+	isForeign := record.Foreign || n.isEdited() || n.facts.Annotated || hasOwnSettings
+	record.Foreign = n.current() != nil && isForeign
 	if n.isEdited() { // the manager may not have loaded the edit
 		record.Restarts = record.Restarts || len(differences(record.Config, n.want).Only(serverKeys...)) > 0
 	}

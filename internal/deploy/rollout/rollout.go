@@ -222,7 +222,7 @@ func (r *Rollout) Close() {
 // runName identifies this run to one that finds a host locked.
 func runName() string {
 	host, _ := os.Hostname() // the name is only for a message
-	return fmt.Sprintf("%s@%s, process %d, at %s", cmp.Or(os.Getenv("USER"), "a user"), host, os.Getpid(), time.Now().Format(time.RFC3339))
+	return fmt.Sprintf("%s@%s, process %d, at %s", cmp.Or(os.Getenv("USER"), "a user"), host, os.Getpid(), time.Now().Format("2006-01-02 15:04:05.000 MST"))
 }
 
 // Bundles passes the support bundle of each host to a function, or the reason why there is none.

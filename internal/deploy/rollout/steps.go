@@ -122,8 +122,15 @@ func (p *planner) install() {
 	}
 	together := false
 	for _, n := range where(p.nodes(), isEstablished) {
+		var ops []plan.Op
 		if len(n.findings.Tools)+len(n.findings.Directories) > 0 || n.needs.Repository != "" {
-			p.add("prepare", n, together, p.provide(n))
+			ops = append(ops, p.provide(n))
+		}
+		if n.facts.Record != nil && n.facts.Active && !n.facts.Enabled {
+			ops = append(ops, send("enable the unit, so that the member starts after a boot", n, agent.Request{Op: agent.OpStart}))
+		}
+		if len(ops) > 0 {
+			p.add("prepare", n, together, ops...)
 			together = true
 		}
 	}

@@ -92,7 +92,11 @@ func (r *Rollout) reach(ctx context.Context, nodes []*node) error {
 		if r.options.ReadOnly {
 			break
 		}
-		if _, err := n.call(ctx, agent.Request{Op: agent.OpLock, Text: name}); err != nil {
+		reply, err := n.call(ctx, agent.Request{Op: agent.OpLock, Text: name})
+		if reply.Busy && string(reply.Data) == name {
+			err = errors.New("ssh reaches the same host as for another entry")
+		}
+		if err != nil {
 			return problems{fmt.Errorf("%v: %w", n, err)}.err()
 		}
 	}

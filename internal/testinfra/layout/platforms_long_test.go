@@ -17,7 +17,7 @@ import (
 
 // unixOnly lists the public packages that do not compile for Windows. docs/reference/support.md names them.
 func unixOnly() []string {
-	return []string{"ha/dcs/embedded", "ha/guard", "ha/member", "ha/patroni", "ha/topology/service"}
+	return []string{"ha/dcs/embedded", "ha/deploy", "ha/deploy/deploytest", "ha/guard", "ha/member", "ha/patroni", "ha/topology/service"}
 }
 
 func TestLibraryCompilesOnOtherPlatforms(t *testing.T) {
