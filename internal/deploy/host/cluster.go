@@ -107,7 +107,8 @@ func describe(s *ha.ClusterStatus, v *agent.View) {
 		status := &m.Status
 		host, _, _ := net.SplitHostPort(status.Address) // it may not have reported
 		current := m.Alive && !m.Stale
-		follows := status.Streaming || status.Group.Role == ha.GroupLogger || (s.Settings.Arbitration == ha.ArbitrationStorage && status.State == ha.StateStandby)
+		confirms := status.Streaming && !status.Group.CatchingUp // until then, a DCF group needs its other followers
+		follows := confirms || status.Group.Role == ha.GroupLogger || (s.Settings.Arbitration == ha.ArbitrationStorage && status.State == ha.StateStandby)
 		serves := follows || (m.Name == s.Primary && s.Writable)
 		one := agent.Member{
 			Host: host, Instance: status.Instance, Version: status.ManagerVersion, Alive: m.Alive, Passive: status.Group.Role == ha.GroupPassive,
