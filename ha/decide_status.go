@@ -107,7 +107,11 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	st.addProblem(o.problemCode(), serverProblem(&d.flights[LaneEngine], o))
 	st.addProblem(cause.ServerNotTaken, s.problem(o))
 	if st.Unfit != "" && o.ProblemCode != cause.ReplayDelayed {
-		st.addProblem(cause.ServerUnfit, cannotLead+st.Unfit)
+		code := cause.ServerUnfit
+		if o.Problem == "" && st.Unfit == o.Unfit {
+			code = cmp.Or(o.ProblemCode, code)
+		}
+		st.addProblem(code, cannotLead+st.Unfit)
 	}
 	if withdrawn := o.DataCheck.Unfit == "" || o.DataCheck.IndexesOnly; withdrawn && o.Unfit != "" && st.Unfit == o.Unfit {
 		st.UnfitFor = o.UnfitFor

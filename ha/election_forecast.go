@@ -6,6 +6,7 @@ package ha
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/internal/message/readiness"
@@ -71,6 +72,8 @@ func (c *Cluster) forecast(primary *Member, wall int64, policy Policy) *Failover
 		return &FailoverForecast{Obstacle: notJoinedText}
 	case len(c.Members) == 1:
 		return &FailoverForecast{Obstacle: "the cluster has no other member", Intended: true}
+	case p.Chosen == "" && slices.ContainsFunc(p.Verdicts, func(v Verdict) bool { return v.Reason == ReasonChecking }):
+		return &FailoverForecast{Obstacle: p.obstacle() + "; a failover would wait for the end of a check"}
 	case p.Chosen == "":
 		return &FailoverForecast{Obstacle: p.obstacle(), Intended: p.allExcludedOnPurpose()}
 	case c.Paused():

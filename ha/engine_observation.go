@@ -165,7 +165,7 @@ type Observation struct {
 	OtherManager string `json:"otherManager,omitempty"`
 
 	Problem string `json:"problem,omitempty"` // what could not be determined, and why
-	// ProblemCode optionally identifies the kind of Problem; see [MemberStatus].ProblemCode.
+	// ProblemCode optionally identifies the kind of Problem or, without one, of Unfit; see [MemberStatus].ProblemCode.
 	ProblemCode string `json:"problemCode,omitempty"`
 	// Unresponsive is true if Problem says only that the server is starting, recovering or hung.
 	Unresponsive bool `json:"unresponsive,omitempty"`

@@ -50,6 +50,9 @@ func (v *adviser) advise() {
 	case AlarmManagerDown, AlarmManagerSilent, AlarmPrimaryUnmanaged, AlarmFormerPrimary:
 		v.revive(name)
 		v.offerRemoval(name)
+	case AlarmStoreDegraded:
+		v.reviveVoters()
+		v.fromManual(string(AlarmStoreDegraded))
 	case "host-fenced":
 		v.reviveAll()
 	case "host-unreachable":
@@ -225,11 +228,16 @@ func (v *adviser) noCandidate() {
 			v.inspect(m.Name)
 		}
 	}
-	if primary := v.s.member(v.s.Primary); primary != nil && primary.Status.StoreVoters.Down != "" {
-		v.offer(step(RemedyRepair, "", "Start the store's voters that are down: %s.", primary.Status.StoreVoters.Down))
-	}
+	v.reviveVoters()
 	if len(v.found) == 0 && !v.explained {
 		v.offer(step(RemedyRepair, "", "For at least one member, fix the reason that the alarm names."))
+	}
+}
+
+// reviveVoters offers to bring back the voters of the embedded store that are down, which include witnesses.
+func (v *adviser) reviveVoters() {
+	for _, name := range v.c.traits().voters.down() {
+		v.revive(name)
 	}
 }
 

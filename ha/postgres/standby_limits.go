@@ -87,8 +87,12 @@ func (mo *monitor) checkReplay(ctx context.Context, a observationRow, o *ha.Obse
 		const why = "replay is paused manually"
 		if alone < pausedReplayGrace {
 			o.Unfit, o.UnfitFor = why, pausedReplayGrace
-		} else if o.Problem == "" {
-			o.ProblemCode, o.Problem = cause.ReplayPaused, why+"; a promotion would resume it"
+		}
+		if o.Problem == "" {
+			o.ProblemCode = cause.ReplayPaused
+			if alone >= pausedReplayGrace {
+				o.Problem = why + "; a promotion would resume it"
+			}
 		}
 		has, err := pgdata.ParseLimits(a.limits)
 		c, cerr := mo.control.Read(ctx)

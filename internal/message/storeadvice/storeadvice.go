@@ -74,7 +74,7 @@ func Embedded(s Store) []ha.Remedy {
 	if slices.ContainsFunc(s.Voters, func(v Voter) bool { return v.Condition == Empty }) {
 		all = append(all, s.finishSetAside())
 	}
-	return append(all, s.recovery(strings.Join(unreachable, ", ")))
+	return append(all, s.recovery(unreachable))
 }
 
 func (v Voter) remedies() []ha.Remedy {
@@ -118,10 +118,15 @@ func (s *Store) finishSetAside() ha.Remedy {
 	return of("you have set the other hosts' data aside for a restore", "", steps...)
 }
 
-func (s *Store) recovery(unreachable string) ha.Remedy {
+func (s *Store) recovery(names []string) ha.Remedy {
 	run := runOn(s.Newest, "store", "recover")
-	if unreachable == "" {
+	unreachable := strings.Join(names, ", ")
+	if len(names) == 0 {
 		return of("the store directories cannot be brought back, or the move is intended", "", run)
+	}
+	if len(names) > 1 {
+		requires := fmt.Sprintf("%s cannot return soon, are off, and stay off until they can reach %s", unreachable, s.Newest)
+		return of(requires, "the writes that only they have", run)
 	}
 	requires := fmt.Sprintf("%s cannot return soon, is off, and stays off until it can reach %s", unreachable, s.Newest)
 	if s.Degrades {
