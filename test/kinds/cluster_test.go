@@ -225,13 +225,13 @@ func (v *view) has(code ha.AlarmCode) bool {
 	return slices.ContainsFunc(v.Active, func(a ha.Alarm) bool { return a.Code == code })
 }
 
-// healthy returns nil if a site has no alarm above a notice, and all its members replicate.
+// healthy returns nil if a site has no alarm above a notice, has finished its checks, and all its members replicate.
 func (v *view) healthy(s *site) error {
 	if v.Error != "" {
 		return errors.New(v.Error)
 	}
 	for _, a := range v.Active {
-		if a.Severity > ha.SeverityInfo {
+		if a.Severity > ha.SeverityInfo || a.Code == ha.AlarmDataChecking {
 			return errors.New(a.Text)
 		}
 	}

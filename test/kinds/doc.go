@@ -13,7 +13,9 @@
 //  3. The manual. Each procedure runs as printed, or its page says that it does not apply, and the command refuses.
 //  4. A power loss drops the data that the host has not synced.
 //
-// It needs root; see docs/internals/drill.md.
+// TestAlarms raises further alarms on PostgreSQL, and requires that the same operator ends each by one of its remedies.
+//
+// It needs root and loop devices; see docs/internals/drill.md.
 //
 //	go test -C test -tags long -v -timeout 0 ./kinds -run TestKinds/postgresql/witness -play switchover,lose-primary
 package kinds

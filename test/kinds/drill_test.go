@@ -47,18 +47,23 @@ func TestKinds(t *testing.T) {
 	events := selectEvents(t, slices.Concat(procedures(), faults()))
 	for _, e := range []fixture.Engine{fixture.PostgreSQL, fixture.OpenGauss} {
 		t.Run(e.String(), func(t *testing.T) {
-			var group sync.WaitGroup
-			turns := make(chan struct{}, *clustersFlag)
-			for _, k := range kinds(e) {
-				turns <- struct{}{}
-				group.Go(func() { // hostlab sets an environment variable, which rules out t.Parallel
-					defer func() { <-turns }()
-					t.Run(k.name, func(t *testing.T) { drill(t, e, k, events) })
-				})
-			}
-			group.Wait()
+			sideBySide(t, kinds(e), func(k kind) string { return k.name }, func(t *testing.T, k kind) { drill(t, e, k, events) })
 		})
 	}
+}
+
+// sideBySide runs a subtest for each item, as many at a time as -clusters allows.
+func sideBySide[T any](t *testing.T, items []T, name func(T) string, run func(*testing.T, T)) {
+	var group sync.WaitGroup
+	turns := make(chan struct{}, *clustersFlag)
+	for _, item := range items {
+		turns <- struct{}{}
+		group.Go(func() { // hostlab sets an environment variable, which rules out t.Parallel
+			defer func() { <-turns }()
+			t.Run(name(item), func(t *testing.T) { run(t, item) })
+		})
+	}
+	group.Wait()
 }
 
 func selectEvents(t *testing.T, all []event) (selected []event) {

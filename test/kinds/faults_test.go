@@ -22,7 +22,7 @@ func faults() []event {
 		{"lose-standby", hasStandby, func(c *cluster) { c.powerOff(c.standbys()[0]) }},
 		{"lose-witness", only(witness), func(c *cluster) { c.powerOff(c.hosts[2]) }},
 		{"lose-primary", nil, (*cluster).losePrimary},
-		{"cut-primary", except(single, storage), (*cluster).cutPrimary},
+		{"cut-primary", except(single), (*cluster).cutPrimary},
 		{"blackout", nil, (*cluster).blackout},
 		{"pause-and-lose-primary", only(witness, devices, asynchronous, quorum), (*cluster).losePrimaryInPause},
 		{"pause-replay-and-lose-primary", pausesReplay, (*cluster).losePrimaryWithPausedReplay},

@@ -26,7 +26,6 @@ const (
 	quorum       = "quorum"
 	twoSites     = "sites"
 	group        = "dcf"
-	storage      = "storage"
 )
 
 // A kind is a layout of hosts with its mode.
@@ -135,6 +134,7 @@ func (c *cluster) createWithWitness() {
 	third.witness, third.site = true, c.sites[0]
 	c.sites[0].hosts = c.hosts
 	c.Hosts = c.Hosts[:2] // the lab compares their tables
+	c.Cleanup(func() { third.CutPower(c.T) })
 }
 
 // createAsynchronous lifts the limit on failovers that can lose rows, because the drill causes many.

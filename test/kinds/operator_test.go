@@ -118,11 +118,12 @@ func (c *cluster) followOne(all []advice, unchanged time.Duration) bool {
 	}
 	due := beforeCommand
 	for _, a := range all {
+		key := string(a.Alarm) + " " + a.Text
 		switch {
 		case a.Steps[0].Action == ha.RemedyWait:
 			due = afterWait
-		case a.hasCommand() && !c.trial.tried[a.Text] && unchanged >= due:
-			c.trial.tried[a.Text] = true
+		case a.hasCommand() && !c.trial.tried[key] && unchanged >= due:
+			c.trial.tried[key] = true
 			return c.follow(a)
 		}
 	}

@@ -131,14 +131,16 @@ func (c *cluster) restart() {
 
 func (c *cluster) reinit() {
 	const page, command = "operate/reinit.md", "gausskit reinit m3 --yes"
-	switch {
-	case !hasStandby(c):
+	if !hasStandby(c) {
 		c.doesNotApply(page, "The primary cannot be reinitialized", command, "m3", c.primary().Name)
-	case c.is(storage):
-		c.doesNotApply(page, "On shared storage", command, "m3", c.standbys()[0].Name)
-	default:
-		c.asPrinted(c.primary(), page, command, "m3", c.standbys()[0].Name)
+		return
 	}
+	name := c.standbys()[0].Name
+	if c.is(witness, devices) {
+		c.doesNotApply(page, "In a pair with synchronous replication, add `--force`", command, "m3", name)
+		name += " --force"
+	}
+	c.asPrinted(c.primary(), page, command, "m3", name)
 }
 
 func (c *cluster) changeParameters() {
