@@ -229,8 +229,9 @@ func (l *Linter) compareParameters() {
 	for _, s := range l.servers {
 		members = append(members, conf.Member{Name: s.name, Settings: s.settings})
 	}
+	syncIsOff := !slices.ContainsFunc(l.servers, func(s *server) bool { return !strings.EqualFold(s.settings["sync_config_strategy"], "none_node") })
 	for _, d := range conf.Diff(members) {
-		if l.anyFlawed(d.Name) {
+		if l.anyFlawed(d.Name) || (syncIsOff && d.Name == "unix_socket_directory") { // gausskit gives each member its own
 			continue
 		}
 		common := problem.Most(d.Values, func(a, b string) bool { return a == b })
@@ -245,6 +246,9 @@ func (l *Linter) compareParameters() {
 		if f.Warning {
 			// These can be any parameters, so their values may be secrets.
 			f.Problem = "differs from the value of " + l.servers[common].name
+		}
+		if f.Warning && syncIsOff && !l.servers[odd].usesDCF() { // a DCF node takes the leader's file in any case
+			f.Effect = "clients get a different value after a change of the primary"
 		}
 		if effect := l.harmlessDifference(d); effect != "" {
 			f.Warning, f.Effect = true, effect
