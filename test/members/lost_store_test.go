@@ -44,13 +44,18 @@ func (s *site) crash(hosts ...*host) {
 // withRows starts a cluster, writes rows 1 to 3, and returns its primary and its standbys.
 func withRows(t *testing.T, settings string) (s *site, primary *host, standbys []*host) {
 	s = newSite(t, settings)
+	primary = s.addRows()
+	return s, primary, s.Others(primary)
+}
+
+// addRows creates the table t with three rows, and returns the primary.
+func (s *site) addRows() *host {
 	s.primary(nil, 2)
 	s.Table(s.app, "t")
 	for row := 1; row <= 3; row++ {
 		s.write(row)
 	}
-	primary = s.primary(nil, 2)
-	return s, primary, s.Others(primary)
+	return s.primary(nil, 2)
 }
 
 // waitsFor waits for an alarm that contains text, and fails if a member is promoted instead.

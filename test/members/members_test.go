@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/host/freeport"
 	"github.com/gausskit/gausskit/test/etcdtest"
 	"github.com/gausskit/gausskit/test/fixture"
@@ -60,17 +61,43 @@ http: {listen: 127.0.0.1:%d}
 func newSite(t *testing.T, settings string) *site {
 	t.Helper()
 	fixture.Postgres(t)
-	s := emptySite(t)
-	s.Build("")
-	t.Setenv("APP_PASSWORD", "of the app")
-	s.WriteFile(s.Path("password"), "between members\n", 0o600)
-	ports, err := freeport.Take(6)
-	s.Must(err)
-	for i := range 3 {
-		h := s.AddLocalHost(ports[i])
-		s.Configure(h, fmt.Sprintf(configuration, h, h.Address(), h.Data, s.store.Endpoints()[0], s.Path("password"), settings, h.Dir+".roles", ports[i+3]))
+	return newSiteOn(t, fixture.PostgreSQL, settings)
+}
+
+// siteWith returns the constructor for [fixture.EachEngine] of three members, which on openGauss have the untidy tables.
+func siteWith(settings string) func(*testing.T, fixture.Engine) *site {
+	return func(t *testing.T, e fixture.Engine) *site {
+		s := newSiteOn(t, e, settings)
+		s.primary(nil, 2)
+		s.CreateTables()
+		return s
 	}
-	s.app, err = pgx.ParseConfig(fixture.AppURL("of the app", 5, s.Hosts...))
+}
+
+func newSiteOn(t *testing.T, e fixture.Engine, settings string) *site {
+	t.Helper()
+	s := emptySite(t)
+	s.Build(*program)
+	password := fixture.ForEngine(e, "of the app", "Of_the_app1") // openGauss allows no spaces
+	t.Setenv("APP_PASSWORD", password)
+	s.WriteFile(s.Path("password"), fixture.ForEngine(e, "between members\n", "Between_members1\n"), 0o600)
+	ports, err := freeport.Take(6, 1) // openGauss uses the following port for replication
+	s.Must(err)
+	for _, port := range ports[:3] {
+		s.AddLocalHost(port)
+	}
+	s.Use(e)
+	for i, h := range s.Hosts {
+		text := fmt.Sprintf(configuration, h, h.Address(), h.Data, s.store.Endpoints()[0], s.Path("password"), settings, h.Dir+".roles", ports[i+3])
+		if s.IsOpenGauss() {
+			text = s.Replace(text, "replication: {", "engine: opengauss\nreplication: {peers: "+fixture.Peers(s.Others(h))+", ",
+				"server:\n", "server:\n  programs: "+s.OpenGauss()+"\n", "scram-sha-256", e.PasswordMethod(),
+				"shared_buffers: 16MB, max_connections: 30", "shared_buffers: 64MB, cstore_buffers: 16MB",
+				"setup:\n", "setup:\n  initOptions: [--locale=C, -E, UTF8]\n")
+		}
+		s.Configure(h, text)
+	}
+	s.app, err = fixture.ForEngine(e, pgx.ParseConfig, gausspgx.ParseConfig)(fixture.AppURL(password, 5, s.Hosts...))
 	s.Must(err)
 	s.openAdmin(s.Hosts[0])
 	s.Start(s.Hosts...)
@@ -179,7 +206,7 @@ func (s *site) connect() *pgx.Conn {
 // write repeats the insertion of a row into the table t until it succeeds.
 func (s *site) write(row int) {
 	s.Helper()
-	s.Exec(s.app, "INSERT INTO t VALUES ($1) ON CONFLICT DO NOTHING", row)
+	s.Exec(s.app, "INSERT INTO t VALUES ($1) "+fixture.ForEngine(s.Engine, "ON CONFLICT DO NOTHING", "ON DUPLICATE KEY UPDATE NOTHING"), row)
 }
 
 func (s *site) hasRows(want int) {
@@ -193,49 +220,53 @@ func (s *site) hasRows(want int) {
 // TestOperatorWorkflow follows a typical operator workflow: start three members, lose a server,
 // switch over, change a parameter, replace the manager, and remove a machine.
 func TestOperatorWorkflow(t *testing.T) {
-	s := newSite(t, quorumMode)
-	first := s.primary(nil, 2)
-	s.Table(s.app, "t")
-	s.write(1)
+	fixture.EachEngine(t, siteWith(quorumMode), func(s *site) {
+		first := s.primary(nil, 2)
+		s.Table(s.app, "t")
+		s.write(1)
 
-	s.SignalServer(syscall.SIGKILL, first)
-	s.write(2)
+		s.SignalServer(syscall.SIGKILL, first)
+		s.write(2)
 
-	second := s.switchOver()
-	s.write(3)
+		second := s.switchOver()
+		s.write(3)
 
-	s.reload(second)
-	s.upgrade(second)
+		s.reload(second)
+		s.upgrade(second)
 
-	s.Stop(syscall.SIGTERM, second)
-	if _, err := os.Stat(filepath.Join(second.Data, "postmaster.pid")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("postmaster.pid of a stopped member: got %v, want no such file", err)
-	}
-	s.primary(second, 1)
-	s.write(4)
-	s.hasRows(4)
-	if text := s.ReadFile(second.Dir + ".roles"); !strings.Contains(text, "standby\nprimary\n") || !strings.HasSuffix(text, "stopped\n") {
-		t.Errorf("hooks.changed of %s received %q, want standby, then primary, and finally stopped", second, text)
-	}
+		s.Stop(syscall.SIGTERM, second)
+		if _, err := os.Stat(filepath.Join(second.Data, "postmaster.pid")); !errors.Is(err, os.ErrNotExist) {
+			s.Errorf("postmaster.pid of a stopped member: got %v, want no such file", err)
+		}
+		s.primary(second, 1)
+		s.write(4)
+		s.hasRows(4)
+		if text := s.ReadFile(second.Dir + ".roles"); !strings.Contains(text, "standby\nprimary\n") || !strings.HasSuffix(text, "stopped\n") {
+			s.Errorf("hooks.changed of %s received %q, want standby, then primary, and finally stopped", second, text)
+		}
+	})
 }
 
 // TestUpgradeUnderALease verifies that, in lease mode, the guard process supervises the server
 // while the manager is being replaced. The guard runs from the same executable as the manager.
 func TestUpgradeUnderALease(t *testing.T) {
-	s := newSite(t, "ttl: 5m, heartbeat: 2s, storeLimit: 1s")
-	s.upgrade(s.primary(nil, 2))
+	fixture.EachEngine(t, siteWith("ttl: 5m, heartbeat: 2s, storeLimit: 1s"), func(s *site) {
+		s.upgrade(s.primary(nil, 2))
+	})
 }
 
 // TestRestartWithAnotherDataDirectory verifies that no server is left behind where the next manager does not look.
 func TestRestartWithAnotherDataDirectory(t *testing.T) {
-	s, primary, _ := withRows(t, quorumMode)
-	s.Configure(primary, strings.Replace(s.ReadFile(primary.File), primary.Data, primary.Data+"2", 1))
-	s.Stop(syscall.SIGUSR1, primary)
-	if pid, err := primary.ReadPID(); err == nil {
-		t.Errorf("the server in the former data directory still runs as process %d, want it stopped", pid)
-	}
-	s.write(4) // waits until the successor is writable
-	s.hasRows(4)
+	fixture.EachEngine(t, siteWith(quorumMode), func(s *site) {
+		primary := s.addRows()
+		s.Configure(primary, strings.Replace(s.ReadFile(primary.File), primary.Data, primary.Data+"2", 1))
+		s.Stop(syscall.SIGUSR1, primary)
+		if pid, err := primary.ReadPID(); err == nil {
+			s.Errorf("the server in the former data directory still runs as process %d, want it stopped", pid)
+		}
+		s.write(4) // waits until the successor is writable
+		s.hasRows(4)
+	})
 }
 
 // manager returns an identifier for the member's current manager process, or "" if that manager has
@@ -270,7 +301,7 @@ func (s *site) upgrade(h *host) {
 	conn := s.connect()
 	pid, manager := s.ServerPID(h), s.manager(h)
 	s.Stop(syscall.SIGUSR1, h)
-	_, err := conn.Exec(s.Context(), "CREATE TABLE between_managers ()")
+	_, err := conn.Exec(s.Context(), "CREATE TABLE between_managers (n int)")
 	s.Must(err)
 	s.Start(h)
 	s.Until("the new manager", func() bool {
