@@ -216,12 +216,22 @@ func (p probackup) takeComplete(ctx context.Context, archive, mode string, note 
 	}
 	failure := p.checkComplete(ctx, archive, taken, required)
 	if failure == nil {
-		return nil
+		return p.syncDirectories(ctx, archive, taken.Label)
 	}
 	if err := p.DeleteBackup(context.WithoutCancel(ctx), archive, taken.Label); err != nil {
 		return fmt.Errorf("the backup %s is not known to be complete: %w; cannot delete it: %w", taken.Label, failure, err)
 	}
 	return fmt.Errorf("discarded the new backup: %w", failure)
+}
+
+// syncDirectories makes a backup durable before the cluster records it. The tool syncs only files, so a power loss could undo
+// the rename that marks the backup as finished (catalog.cpp: write_backup).
+func (p probackup) syncDirectories(ctx context.Context, archive, label string) error {
+	const script = `find "$1/$2" -type d -exec sync {} +; sync "$1"`
+	if _, err := p.shell(ctx, longTimeout, script, p.path("backups", archive), label); err != nil {
+		return fmt.Errorf("cannot sync the backup %s: %w", label, err)
+	}
+	return nil
 }
 
 // Delete does not use the tool's del-instance, which cannot be repeated. It begins with the control files, so that no incomplete backup is listed.
