@@ -192,7 +192,7 @@ func (n *newcomer) continueRepository() {
 
 // archiveWithoutAManager checks that a primary's server archives a segment while its manager is being replaced.
 func (n *newcomer) archiveWithoutAManager(primary *host) {
-	n.enter(primary, "gausskit pause")
+	n.enter(primary, "gausskit pause --yes --reason upgrade")
 	n.Stop(syscall.SIGUSR1, primary)
 	sql := n.SQL(primary)
 	_, err := sql("orders", "INSERT INTO steps VALUES (0)")
@@ -203,5 +203,5 @@ func (n *newcomer) archiveWithoutAManager(primary *host) {
 		return n.MustRun(exec.CommandContext(n.Context(), "find", n.Path("backup"), "-ignore_readdir_race", "-name", segment+"*")) != ""
 	})
 	n.Start(primary)
-	n.enter(n.awaitFullRedundancy(), "gausskit resume")
+	n.enter(n.awaitFullRedundancy(), "gausskit resume --yes")
 }

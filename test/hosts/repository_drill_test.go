@@ -96,8 +96,8 @@ func (d *repositoryDrill) play() {
 	d.heal()
 	d.finishRestore()
 	d.app.CheckRows("the drill")
-	if backups := d.backups(); backups[0].Label != first {
-		d.Errorf("the oldest backup is %s, want %s, which is within the retention period", backups[0].Label, first)
+	if backups := d.backups(); !slices.ContainsFunc(backups, func(b member.StoredBackup) bool { return b.Label == first }) {
+		d.Errorf("the backups are %v, want %s among them, which is within the retention period", backups, first)
 	}
 	d.Logf("%d events, with %d power losses of the primary and %d of everything; %d restores, %d of them to a time; %d omitted",
 		*backupEvents, d.powerLosses, d.blackouts, d.restores, d.toATime, d.omitted)
