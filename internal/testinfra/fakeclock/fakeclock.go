@@ -4,7 +4,7 @@
 // Package fakeclock shifts the wall clock of the processes that a test starts, and leaves the machine's alone.
 //
 // It preloads a library, so it needs Linux, a C compiler and dynamically linked programs. A Go program is one
-// if it was built with cgo. Monotonic clocks, file times and absolute timeouts are not shifted, except those of pthread_cond_timedwait.
+// if it was built with cgo. Monotonic clocks and file times are not shifted. Of the absolute timeouts, only those that openGauss uses are.
 package fakeclock
 
 import (

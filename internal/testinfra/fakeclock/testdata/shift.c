@@ -8,6 +8,7 @@
 #include <elf.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -49,13 +50,28 @@ time_t time(time_t *out) {
 	return now.tv_sec;
 }
 
-// The kernel compares the deadline with the real clock. A condition hides its clock, but only the wall clock has such large values.
+// The kernel compares a deadline with the real clock.
+static struct timespec unshifted(const struct timespec *deadline) {
+	return (struct timespec){deadline->tv_sec - (offset ? *offset : 0), deadline->tv_nsec};
+}
+
+// A condition hides its clock, but only the wall clock has such large values.
 int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex, const struct timespec *deadline) {
-	struct timespec real = *deadline;
-	if (real.tv_sec < 1000000000)
-		return pthread_cond_clockwait(condition, mutex, CLOCK_MONOTONIC, &real);
-	real.tv_sec -= offset ? *offset : 0;
+	if (deadline->tv_sec < 1000000000)
+		return pthread_cond_clockwait(condition, mutex, CLOCK_MONOTONIC, deadline);
+	struct timespec real = unshifted(deadline);
 	return pthread_cond_clockwait(condition, mutex, CLOCK_REALTIME, &real);
+}
+
+// openGauss exits if this call times out.
+int pthread_timedjoin_np(pthread_t thread, void **result, const struct timespec *deadline) {
+	struct timespec real = unshifted(deadline);
+	return pthread_clockjoin_np(thread, result, CLOCK_REALTIME, &real);
+}
+
+int sem_timedwait(sem_t *semaphore, const struct timespec *deadline) {
+	struct timespec real = unshifted(deadline);
+	return sem_clockwait(semaphore, CLOCK_REALTIME, &real);
 }
 
 #ifdef __aarch64__
