@@ -132,7 +132,7 @@ func (n *newcomer) upgradeRestoredPair() {
 }
 
 // TestRepositoryOfTheNewestRelease upgrades one member at a time, while primaries of both versions archive in turn. This version
-// must verify the release's backup meanwhile, restore it through the segments of both, and continue its chain of incremental backups.
+// must verify the release's backup meanwhile, restore it through the segments of both, and add incremental backups.
 func TestRepositoryOfTheNewestRelease(t *testing.T) {
 	fixture.EachEngine(t, newNewcomer, (*newcomer).continueRepository)
 }
@@ -179,6 +179,9 @@ func (n *newcomer) continueRepository() {
 	target, want := n.query("SELECT now()"), rows
 	n.archiveWithoutAManager(standbys[1])
 
+	if n.IsOpenGauss() { // this one is full after a backup of 0.6.0, which does not record the databases
+		n.enter(n.awaitFullRedundancy(), "gausskit backup")
+	}
 	n.enter(n.awaitFullRedundancy(), "gausskit backup")
 	all := n.awaitBackups(len(released) + 1).Backups
 	if last := all[len(all)-1]; last.Full || all[0].Label != released[0].Label {
