@@ -132,7 +132,7 @@ func (r *suiteRun) runFile(ctx context.Context, h *host, f regress.File) (outcom
 	ctx, cancel := context.WithTimeout(ctx, *suiteLimit)
 	defer cancel()
 	cmd := r.client(ctx, h, "gsql", "-X", "-q", "-d", "regression", "-o", os.DevNull)
-	cmd.Env = append(cmd.Env, "PGAPPNAME=workload", fmt.Sprint("PGOPTIONS=-c statement_timeout=", suiteLimit.Milliseconds()))
+	cmd.Env = append(cmd.Env, "PGAPPNAME=regression_suite", fmt.Sprint("PGOPTIONS=-c statement_timeout=", suiteLimit.Milliseconds()))
 	cmd.Stdin = strings.NewReader(f.Script(r.dir))
 	began := r.Now()
 	out, err := cmd.CombinedOutput()
@@ -163,7 +163,7 @@ func (r *suiteRun) client(ctx context.Context, h *host, program string, args ...
 func (r *suiteRun) endSessions() {
 	sql := r.SQL(r.awaitFullRedundancy())
 	r.Await("the end of the workload's sessions", func() error {
-		const end = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = 'workload'"
+		const end = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = 'regression_suite'"
 		left, err := sql("postgres", end)
 		if err == nil && left != "0" {
 			err = fmt.Errorf("%s sessions were left", left)
