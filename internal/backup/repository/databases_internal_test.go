@@ -45,6 +45,8 @@ func TestChooseAmongUnusableBackupsAndSeveralDatabases(t *testing.T) {
 		{Catalog{abandoned, second}, Target{Present: "1"}, "remove setup.restore.time"},
 		{Catalog{incomplete}, Target{Archive: "1"}, "lacks files that the backup b5 needs"},
 		{Catalog{incomplete, second}, Target{Time: onDay(4)}, "lacks files that the backup b1 needs"},
+		{Catalog{incomplete, second}, Target{Archive: "2"}, "2 b11"},
+		{Catalog{first, with(second, func(b *Backup) { b.Incomplete = true })}, Target{Archive: "1"}, "1 b5"},
 		{Catalog{unreadable("2", errors.New("empty")), first}, Target{Backup: "b11"}, "cannot read the archive 2"},
 		{Catalog{first, ofVersion(15, second)}, Target{}, "choose one"},
 		{Catalog{ofVersion(15, first), ofVersion(15, second)}, Target{}, "choose one"},
@@ -75,6 +77,7 @@ func TestInterruption(t *testing.T) {
 	}{
 		"from its creation":           {own, restored, Period{onDay(5), onDay(10)}},
 		"an upgrade, from its WAL":    {ofVersion(14, own), ofVersion(15, restored), Period{onDay(8), onDay(10)}},
+		"by one without backups":      {ofVersion(14, own), Archive{Name: restored.Name}, Period{onDay(5), onDay(6)}},
 		"by itself":                   {own, own, Period{}},
 		"by a later database":         {own, archiveUntil("2", 25, 20), Period{}},
 		"of an archive without dates": {Archive{Name: "3"}, own, Period{}},
