@@ -51,7 +51,7 @@ func generate(ctx context.Context, root, work string, scope []target) (all []mut
 const overlayFile = "overlay.json"
 
 func writeOverlay(dir string, sources map[string]string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
 	replace := map[string]string{}

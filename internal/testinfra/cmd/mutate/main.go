@@ -62,6 +62,9 @@ func measure(ctx context.Context, out io.Writer, o *options) error {
 		return err
 	}
 	defer os.RemoveAll(work)
+	if err := os.Chmod(work, 0o755); err != nil { // some tests run programs there as another user
+		return err
+	}
 	all, err := generate(ctx, o.root, work, o.scope)
 	if err != nil {
 		return err
