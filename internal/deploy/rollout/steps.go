@@ -75,7 +75,8 @@ func (p *planner) userID(n *node) int {
 	isFree := func(id int, on ...*node) bool {
 		return !slices.ContainsFunc(on, func(o *node) bool { return slices.Contains(o.facts.UsedIDs, id) })
 	}
-	for _, other := range where(p.nodes(), func(o *node) bool { return hasDatabase(o) && o.findings.ID != 0 }) {
+	if known := where(p.nodes(), func(o *node) bool { return hasDatabase(o) && o.findings.ID != 0 }); len(known) > 0 {
+		other := known[0]
 		if isFree(other.findings.ID, n) {
 			return other.findings.ID
 		}
