@@ -6,6 +6,7 @@ package gsdata_test
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"syscall"
 	"testing"
@@ -27,12 +28,13 @@ func TestRecordsMoveBetweenVolumes(t *testing.T) {
 	if err := d.MoveRecords(from, d.AuditDir(), false); !errors.Is(err, syscall.EXDEV) {
 		t.Skipf("no second volume: %v", err)
 	}
-	testkit.Must(t, os.Symlink("done", from+"/link"))
+	socket, err := net.Listen("unix", from+"/s")
+	testkit.Must(t, err)
 	err = d.MoveRecords(from, d.AuditDir(), true)
 	if left, _ := os.ReadDir(other); err == nil || len(left) > 0 {
-		t.Errorf("a move of a link = %v, and leaves %v; want an error and nothing", err, left)
+		t.Errorf("a move of a socket = %v, and leaves %v; want an error and nothing", err, left)
 	}
-	testkit.Must(t, os.Remove(from+"/link"), d.MoveRecords(from, d.AuditDir(), true))
+	testkit.Must(t, socket.Close(), d.MoveRecords(from, d.AuditDir(), true))
 	text, err := os.ReadFile(d.AuditDir() + "/done/0_adt")
 	if left, _ := gsdata.HasRecords(from); err != nil || string(text) != "record" || left {
 		t.Errorf("the moved file has %q, %v, and the source has records: %t; want only the moved record", text, err, left)
