@@ -54,7 +54,7 @@ func pairBugs() []Mutation {
 		{
 			Name: "queries keep the only login of a device busy", First: 867, Theme: theme, Breaks: []string{"T2"},
 			Edits: []Edit{{"internal/pair/decide.go",
-				"return max(minRest, min(QueriesPerTimeout*took, timeout))",
+				"return max(minRest, min(turns.QueriesPerTimeout*took, timeout))",
 				"return 0"}},
 		},
 	}
