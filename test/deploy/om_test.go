@@ -21,7 +21,7 @@ func TestXMLFileCreatesACluster(t *testing.T) {
 	l.expect(3, "apply cluster.xml --yes", "openGauss is not installed in /opt/om/app")
 	l.expect(0, "apply cluster.xml --yes --archive "+os.Getenv("GAUSSKIT_ARCHIVE"), "the loss of either host stops writes")
 	l.expect(0, "apply cluster.xml", "nothing to do")
-	l.on(l.hosts[1], "test -e /opt/om/data/dn/postmaster.pid; gausskit status | grep -q AZ2")
+	l.on(l.hosts[1], `test -e /opt/om/data/dn/postmaster.pid; grep -q "zone: AZ2" /etc/gausskit/member.yaml`)
 }
 
 // installLikeOM starts a primary and a standby with the layout and the settings that gs_install gives them.
