@@ -21,14 +21,14 @@ import (
 // process and the store node keep running. Package inplace describes the sequence.
 
 var (
-	errHeld             = errors.New("the member was closed for gausskit restore")
-	errStoppedWhileHeld = errors.New("the manager was stopped during gausskit restore")
+	errParked             = errors.New("the member was closed for gausskit restore")
+	errStoppedWhileParked = errors.New("the manager was stopped during gausskit restore")
 )
 
-// managerLoop is the state of a function that starts a new Member when Wait returns errHeld.
+// managerLoop is the state of a function that starts a new Member when Wait returns errParked.
 type managerLoop struct {
-	held  bool              // the last Member has ended with errHeld
-	waits func(*zap.Logger) // tells a service manager that the process has started; may be nil
+	parked bool              // the last Member has ended with errParked
+	waits  func(*zap.Logger) // tells a service manager that the process has started; may be nil
 }
 
 // restoreService does this member's share of "gausskit restore" while its node runs.
@@ -70,7 +70,7 @@ func (c *Config) restoreAgent(store dcs.Store, j inplace.Journal, log *zap.Logge
 	return &inplace.Agent{Store: store, Cluster: c.Cluster, Member: c.Name, Files: c.restoreFiles(), Journal: j, Check: c.restoreCheck(false).Run, Log: log}
 }
 
-func (m *Member) isHeld() bool {
+func (m *Member) isParked() bool {
 	select {
 	case <-m.holds:
 		return true
@@ -79,14 +79,14 @@ func (m *Member) isHeld() bool {
 	}
 }
 
-// closeForRestore is like Close, but leaves the store node running. It returns errHeld.
+// closeForRestore is like Close, but leaves the store node running. It returns errParked.
 func (m *Member) closeForRestore(ctx context.Context) error {
 	m.log.Info("stopping the member for gausskit restore")
 	if err := errors.Join(m.node.Close(ctx), m.notifier.wait(ctx)); err != nil { // no file moves while a server runs
 		m.log.Warn("the member did not stop cleanly", zap.Error(err))
 	}
-	m.Config().loop.held = true
-	return errors.Join(errHeld, m.clean())
+	m.Config().loop.parked = true
+	return errors.Join(errParked, m.clean())
 }
 
 // awaitRelease returns the journal of "gausskit restore" once that lets the member start. Until then, it does the member's part.
@@ -97,12 +97,12 @@ func awaitRelease(ctx context.Context, c *Config) (inplace.Journal, error) {
 	}
 	leftovers := j.Target != nil && len(restore.KnownTablespaces(c.runDir())) > 0
 	switch {
-	case c.loop == nil && j.Held:
+	case c.loop == nil && j.Parked:
 		return j, errors.New("gausskit restore is moving this member's files; start it with gausskit member or member.Run")
-	case c.loop == nil, !j.Held && !leftovers && !c.loop.held:
+	case c.loop == nil, !j.Parked && !leftovers && !c.loop.parked:
 		return j, nil
 	}
-	c.loop.held = false
+	c.loop.parked = false
 	return hold(ctx, c, j, leftovers)
 }
 
@@ -132,8 +132,8 @@ func hold(ctx context.Context, c *Config, j inplace.Journal, leftovers bool) (_ 
 		newSurvivor(config, newFenceDevices(config), store, func() bool { return true }, log.Logger).run(held)
 	})
 	agent := c.restoreAgent(store, j, log.Logger)
-	if agent.Hold(ctx, leftovers) != nil {
-		err = errStoppedWhileHeld
+	if agent.Park(ctx, leftovers) != nil {
+		err = errStoppedWhileParked
 	}
 	release()
 	pairing.Wait()

@@ -302,12 +302,12 @@ func Run(ctx context.Context, cfg Config) error {
 	cfg.loop = &managerLoop{}
 	for {
 		m, err := Start(ctx, cfg)
-		if errors.Is(err, errStoppedWhileHeld) {
+		if errors.Is(err, errStoppedWhileParked) {
 			return nil
 		} else if err != nil {
 			return err
 		}
-		if err := m.Wait(ctx); !errors.Is(err, errHeld) {
+		if err := m.Wait(ctx); !errors.Is(err, errParked) {
 			return err
 		}
 	}
@@ -322,7 +322,7 @@ func (m *Member) Wait(ctx context.Context) error {
 	limit := cmp.Or(time.Duration(m.Config().StopLimit), DefaultStopLimit)
 	last, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), limit, fmt.Errorf("the shutdown timed out after %v", limit))
 	defer cancel()
-	if ctx.Err() == nil && m.isHeld() {
+	if ctx.Err() == nil && m.isParked() {
 		return m.closeForRestore(last)
 	}
 	if errors.Is(context.Cause(ctx), ha.ErrLeave) && !m.awaitsRestore(last) {

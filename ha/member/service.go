@@ -59,7 +59,7 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 		notify(log, daemon.SdNotifyReady)
 	}}
 	for {
-		if err := runMember(ctx, file, signals); !errors.Is(err, errHeld) {
+		if err := runMember(ctx, file, signals); !errors.Is(err, errParked) {
 			return err
 		}
 	}
@@ -70,7 +70,7 @@ func runMember(ctx context.Context, file *memberFile, signals chan os.Signal) er
 	path := file.path
 	adoptCtx, release := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1)
 	defer release()
-	if file.loop.held && hasStopSignal(signals) { // it has arrived between two members
+	if file.loop.parked && hasStopSignal(signals) { // it has arrived between two members
 		release()
 	}
 	file.supervisor.Send(supervise.Listening)
@@ -88,7 +88,7 @@ func runMember(ctx context.Context, file *memberFile, signals chan os.Signal) er
 		m, err = file.startPrevious(ctx, adoptCtx, err)
 	}
 	release()
-	if errors.Is(err, errNotAdopted) || errors.Is(err, errStoppedWhileHeld) {
+	if errors.Is(err, errNotAdopted) || errors.Is(err, errStoppedWhileParked) {
 		return nil // the log has the reason
 	}
 	if err != nil {
@@ -129,7 +129,7 @@ func runMember(ctx context.Context, file *memberFile, signals chan os.Signal) er
 	}
 	close(over)
 	listener.Wait()
-	if errors.Is(err, errHeld) && ctx.Err() != nil { // a signal has arrived while the node was ending
+	if errors.Is(err, errParked) && ctx.Err() != nil { // a signal has arrived while the node was ending
 		return nil
 	}
 	return err

@@ -56,16 +56,16 @@ type Agent struct {
 	latest atomic.Pointer[Record] // for KeepAlarms
 }
 
-// Watch runs beside the member's node. It returns nil when the manager must end that node and call [Agent.Hold], and
+// Watch runs beside the member's node. It returns nil when the manager must end that node and call [Agent.Park], and
 // an error when ctx is done.
 func (a *Agent) Watch(ctx context.Context) error {
 	a.me = situation{name: a.Member, nodeRuns: true}
 	return a.run(ctx, stepLeave)
 }
 
-// Hold runs while the member has no node. It returns nil when the manager may start one, and an error when ctx is done.
+// Park runs while the member has no node. It returns nil when the manager may start one, and an error when ctx is done.
 // The argument says whether an earlier manager may have restored files into a tablespace.
-func (a *Agent) Hold(ctx context.Context, leftovers bool) error {
+func (a *Agent) Park(ctx context.Context, leftovers bool) error {
 	a.me = situation{name: a.Member, leftovers: leftovers}
 	return a.run(ctx, stepNone)
 }
@@ -155,17 +155,17 @@ func (a *Agent) commit(ctx context.Context, txn dcs.Txn) error {
 func (a *Agent) do(ctx context.Context, s *state, next step) error {
 	j, m := a.Journal, s.member(a.Member)
 	switch next {
-	case stepHold, stepRepeat:
+	case stepPark, stepRepeat:
 		return a.reportFailure(ctx, s, a.hold(s, next))
 	case stepReport:
 		return a.report(ctx, s, func(m *Member) {
-			m.Held, m.Has = true, j.Database
+			m.Parked, m.Has = true, j.Database
 			m.Problem = ""
 		})
 	case stepMove:
 		return a.reportFailure(ctx, s, a.move(ctx, s))
 	case stepRelease:
-		j.Held, j.Restoring = false, s.Phase == Restoring
+		j.Parked, j.Restoring = false, s.Phase == Restoring
 		if j.Restoring && s.Restorer == a.Member {
 			j.Target = &s.Target
 		}
@@ -193,10 +193,10 @@ func (a *Agent) hold(s *state, why step) error {
 	if err := a.Files.CheckStopped(); err != nil {
 		return err
 	}
-	j := Journal{Round: s.Round, Held: true, Database: a.Journal.Database, Aside: a.Journal.Aside}
+	j := Journal{Round: s.Round, Parked: true, Database: a.Journal.Database, Aside: a.Journal.Aside}
 	if why == stepRepeat {
 		j.Database = unfinished
-	} else if !a.Journal.Held {
+	} else if !a.Journal.Parked {
 		j.Database = s.member(a.Member).Has
 	}
 	if err := a.save(j); err != nil {

@@ -63,16 +63,16 @@ func TestHoldNotesWhichFilesAreInPlace(t *testing.T) {
 		held bool
 		why  step
 		want Database
-	}{"first": {false, stepHold, 2}, "again, before its report": {true, stepHold, 1}, "after an interrupted attempt": {false, stepRepeat, unfinished}} {
-		a, logs := scriptedAgent(t, &scriptedFiles{}, Journal{Round: 1, Held: c.held, Database: 1})
+	}{"first": {false, stepPark, 2}, "again, before its report": {true, stepPark, 1}, "after an interrupted attempt": {false, stepRepeat, unfinished}} {
+		a, logs := scriptedAgent(t, &scriptedFiles{}, Journal{Round: 1, Parked: c.held, Database: 1})
 		a.me.leftovers = true
-		testkit.Must(t, a.hold(roundIn(Holding), c.why))
-		if want := (Journal{Round: 2, Held: true, Database: c.want}); !reflect.DeepEqual(a.Journal, want) || a.me.leftovers || logs.Len() != 1 {
+		testkit.Must(t, a.hold(roundIn(Parking), c.why))
+		if want := (Journal{Round: 2, Parked: true, Database: c.want}); !reflect.DeepEqual(a.Journal, want) || a.me.leftovers || logs.Len() != 1 {
 			t.Errorf("%s: the journal is %+v, with leftovers: %t and %d log lines; want %+v, none and one", name, a.Journal, a.me.leftovers, logs.Len(), want)
 		}
 	}
 	a, _ := scriptedAgent(t, &scriptedFiles{fails: "save"}, Journal{})
-	if err := a.hold(roundIn(Holding), stepHold); !errors.Is(err, errDisk) {
+	if err := a.hold(roundIn(Parking), stepPark); !errors.Is(err, errDisk) {
 		t.Errorf("hold() = %v, want %v", err, errDisk)
 	}
 }

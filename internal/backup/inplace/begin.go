@@ -56,7 +56,7 @@ func (s *state) resumed(q Request) (Record, error) {
 	if err := s.leaveOut(&next, q.Without, s.Phase == Joining); err != nil {
 		return next, err
 	}
-	if s.Action != Restore || !s.Phase.holds() || !next.member(next.Restorer).Absent {
+	if s.Action != Restore || !s.Phase.parks() || !next.member(next.Restorer).Absent {
 		return next, nil
 	}
 	return next, s.chooseRestorer(&next)
@@ -119,13 +119,13 @@ func (s *state) members() []Member {
 
 // cancels reports whether an undo ends a restore whose database has not replaced the cluster's yet.
 func (s *state) cancels() bool {
-	return s.Action == Restore && (s.Phase == Holding || s.Phase == Moving) && s.cluster.Identity.SystemID != ""
+	return s.Action == Restore && (s.Phase == Parking || s.Phase == Moving) && s.cluster.Identity.SystemID != ""
 }
 
 // draft returns the record of a new round, as far as it does not depend on the members' replies.
 func (s *state) draft(q Request) (Record, error) {
 	next := Record{
-		Round: s.Round + 1, Action: q.Action, Phase: Holding, Current: s.Current, Stopped: s.cluster.Pause.Stopped,
+		Round: s.Round + 1, Action: q.Action, Phase: Parking, Current: s.Current, Stopped: s.cluster.Pause.Stopped,
 		Members: s.members(), Formers: slices.Clone(s.Formers),
 	}
 	if err := s.obstacle(q.Action); err != nil {
@@ -142,7 +142,7 @@ func (s *state) draft(q Request) (Record, error) {
 		}
 	case s.cancels():
 		next.Wanted, next.Stopped = s.Current, s.Stopped
-		if s.Phase == Holding { // no file has moved, so the member that the restore waits for is not needed
+		if s.Phase == Parking { // no file has moved, so the member that the restore waits for is not needed
 			next.Phase = Starting
 		}
 	case len(s.Formers) == 0:
@@ -151,7 +151,7 @@ func (s *state) draft(q Request) (Record, error) {
 		former := s.Formers[len(s.Formers)-1]
 		next.Wanted, next.Stopped = former.Database, former.Stopped
 	}
-	if down := next.present(func(m *Member) bool { return !s.isAlive(m.Name) }); down != nil && !s.Phase.holds() {
+	if down := next.present(func(m *Member) bool { return !s.isAlive(m.Name) }); down != nil && !s.Phase.parks() {
 		return next, notRunning(down[0])
 	}
 	return next, nil
@@ -161,9 +161,9 @@ func (s *state) draft(q Request) (Record, error) {
 func (s *state) obstacle(action Action) error {
 	c := s.cluster
 	switch {
-	case s.Phase.holds() && s.Action == Undo:
+	case s.Phase.parks() && s.Action == Undo:
 		return refuse("an undo is in progress; run gausskit restore --undo to follow it")
-	case s.Phase.holds() && action == Restore:
+	case s.Phase.parks() && action == Restore:
 		return refuse("a restore to %s is moving the files; wait for it, or run gausskit restore --undo", s.Target)
 	case s.Phase == Replacing || s.Phase == Starting:
 		return refuse("the cluster's records are being replaced; try again in a moment")
@@ -252,7 +252,7 @@ func (s *state) begin(next Record) dcs.Txn {
 		reason = "gausskit restore to " + next.Target.String()
 	}
 	var txn dcs.Txn
-	if stop := s.planStop(reason); stop.Refused == "" && next.Phase == Holding {
+	if stop := s.planStop(reason); stop.Refused == "" && next.Phase == Parking {
 		txn = stop.Txn(s.keys.state(), s.cluster, ha.Issue{Actor: next.By, Wall: next.Began.UnixNano()})
 		txn = s.markStop(txn, true)
 	}

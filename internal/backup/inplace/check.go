@@ -146,7 +146,7 @@ func (s *state) collect(id string, names []ha.MemberID, late bool) (map[ha.Membe
 			replies[name] = r
 		case late && !began && s.isAlive(name):
 			return nil, refuse("the manager of %s does not reply; if it is an older release, upgrade it, or follow %s", name, byHand)
-		case late && !s.isAlive(name) && (!began || !s.Phase.holds()):
+		case late && !s.isAlive(name) && (!began || !s.Phase.parks()):
 			return nil, notRunning(name)
 		}
 	}

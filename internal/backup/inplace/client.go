@@ -101,7 +101,7 @@ func (c Client) check(ctx context.Context, s *state, p *Plan) (map[ha.MemberID]R
 		return c.ask(ctx, Question{Action: Discard}, all.present(func(m *Member) bool { return s.isAlive(m.Name) }))
 	}
 	next, err := s.draft(p.request)
-	if err != nil || next.Phase != Holding {
+	if err != nil || next.Phase != Parking {
 		return nil, err
 	}
 	q := Question{Action: next.Action, Target: next.Target, Restorer: next.Restorer, Primary: s.cluster.Reign.Holder, Wanted: next.Wanted}

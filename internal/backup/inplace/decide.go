@@ -24,8 +24,8 @@ const (
 	stepNone    step = iota // its node runs, or may start
 	stepWait                // for its server to stop, or for the other members
 	stepLeave               // end the node
-	stepHold                // note the round in the journal, and that no node may start
-	stepRepeat              // like stepHold, to move the files of an interrupted attempt out of its way
+	stepPark                // note the round in the journal, and that no node may start
+	stepRepeat              // like stepPark, to move the files of an interrupted attempt out of its way
 	stepReport              // copy the journal to the record
 	stepMove                // move the files
 	stepRelease             // let the node start
@@ -48,21 +48,21 @@ func nextStep(r *Record, c *ha.Cluster, j *Journal, me situation) step {
 	switch unknown := m == nil || r.Round < j.Round; {
 	case j.Move.ID != "":
 		return stepMove
-	case unknown && j.Held:
+	case unknown && j.Parked:
 		return stepLost
 	case unknown:
 		return stepNone
-	case j.Held:
-		return stepWhileHeld(r, m, j)
+	case j.Parked:
+		return stepWhileParked(r, m, j)
 	}
 	// A member is held once in a round, even if the store is later restored from a snapshot.
-	mustHold := j.Round < r.Round && (r.Phase.holds() || m.Has != r.Wanted)
+	mustPark := j.Round < r.Round && (r.Phase.parks() || m.Has != r.Wanted)
 	switch {
-	case mustHold && !me.nodeRuns:
-		return stepHold
-	case mustHold && isStopping(c, me.name):
+	case mustPark && !me.nodeRuns:
+		return stepPark
+	case mustPark && isStopping(c, me.name):
 		return stepWait
-	case mustHold:
+	case mustPark:
 		return stepLeave
 	case j.Round < r.Round, j.Restoring && r.Phase != Restoring:
 		return stepSettle
@@ -74,17 +74,17 @@ func nextStep(r *Record, c *ha.Cluster, j *Journal, me situation) step {
 	return stepNone
 }
 
-func stepWhileHeld(r *Record, m *Member, j *Journal) step {
+func stepWhileParked(r *Record, m *Member, j *Journal) step {
 	switch {
 	case j.Round < r.Round:
-		return stepHold
-	case !m.Held || m.Has != j.Database:
+		return stepPark
+	case !m.Parked || m.Has != j.Database:
 		return stepReport
-	case r.Phase == Holding:
+	case r.Phase == Parking:
 		return stepWait
 	case j.Database != r.Wanted:
 		return stepMove
-	case r.Phase.holds():
+	case r.Phase.parks():
 		return stepWait
 	}
 	return stepRelease
@@ -113,8 +113,8 @@ type verdict struct {
 func (s *state) advance(now time.Time) verdict {
 	next := s.clone()
 	switch s.Phase {
-	case Holding:
-		if names := s.present(func(m *Member) bool { return !m.Held }); names != nil {
+	case Parking:
+		if names := s.present(func(m *Member) bool { return !m.Parked }); names != nil {
 			return verdict{waiting: "stopping " + s.describe(names), silent: s.withoutNode(names)}
 		}
 		next.Phase = Moving

@@ -20,7 +20,7 @@ import (
 func roundIn(phase Phase) *state {
 	s := &state{keys: orders, Record: Record{
 		Round: 2, Action: Restore, Phase: phase, Restorer: "m1", Wanted: 2, Target: Target{Time: time.Unix(100, 0)},
-		Members: []Member{{Name: "m1", Held: true, Has: 2}, {Name: "m2", Held: true, Has: 2}},
+		Members: []Member{{Name: "m1", Parked: true, Has: 2}, {Name: "m2", Parked: true, Has: 2}},
 	}}
 	primary := ha.MemberStatus{State: ha.StatePrimary, Running: true, Writable: true}
 	primary.Backups.Restored = ha.RestoreEnd{LSN: 1, LastCommit: s.Target.Time.UnixNano()}
@@ -37,7 +37,7 @@ func TestNextStep(t *testing.T) {
 		j  Journal
 		me situation
 	}
-	unheld := func(v *view) { v.j.Round, v.Phase = 1, Holding }
+	unheld := func(v *view) { v.j.Round, v.Phase = 1, Parking }
 	stopping := func(v *view) { unheld(v); v.cluster.Pause.Stopped = true }
 	restarted := func(v *view) { v.Phase, v.me.leftovers = Restoring, true; v.cluster.Identity = ha.Identity{} }
 	for name, c := range map[string]struct {
@@ -46,11 +46,11 @@ func TestNextStep(t *testing.T) {
 	}{
 		"nothing to do":                 {func(*view) {}, stepNone},
 		"not in the round":              {func(v *view) { unheld(v); v.me.name = "m3" }, stepNone},
-		"the store has lost the round":  {func(v *view) { v.j.Round, v.j.Held = 3, true }, stepLost},
+		"the store has lost the round":  {func(v *view) { v.j.Round, v.j.Parked = 3, true }, stepLost},
 		"an outdated record":            {func(v *view) { v.j.Round, v.j.Restoring = 3, true }, stepNone},
 		"a move comes first":            {func(v *view) { v.j.Round, v.j.Move.ID = 3, "1" }, stepMove},
 		"a new round":                   {unheld, stepLeave},
-		"a new round, without a node":   {func(v *view) { unheld(v); v.me.nodeRuns = false }, stepHold},
+		"a new round, without a node":   {func(v *view) { unheld(v); v.me.nodeRuns = false }, stepPark},
 		"the node stops the server":     {stopping, stepWait},
 		"the server has stopped":        {func(v *view) { stopping(v); v.cluster.Members[0].Status.Running = false }, stepLeave},
 		"the node has halted":           {func(v *view) { stopping(v); v.cluster.Members[0].Status.Halted = "stopped" }, stepLeave},
@@ -59,7 +59,7 @@ func TestNextStep(t *testing.T) {
 		"a stop outside a round":        {func(v *view) { v.cluster.Pause.Stopped = true }, stepNone},
 		"late, with another database":   {func(v *view) { v.j.Round, v.Members[0].Has = 1, 0 }, stepLeave},
 		"late, with the right one":      {func(v *view) { v.j.Round = 1 }, stepSettle},
-		"the store is from a snapshot":  {func(v *view) { v.Phase = Holding }, stepNone},
+		"the store is from a snapshot":  {func(v *view) { v.Phase = Parking }, stepNone},
 		"the restore has ended":         {func(v *view) { v.j.Restoring = true }, stepSettle},
 		"the restore runs":              {func(v *view) { v.j.Restoring, v.Phase = true, Restoring }, stepNone},
 		"an interrupted attempt":        {restarted, stepRepeat},
@@ -68,13 +68,13 @@ func TestNextStep(t *testing.T) {
 		"the round has moved on":        {func(v *view) { restarted(v); v.Phase = Joining }, stepNone},
 		"a discard":                     {func(v *view) { v.Members[0].Discard = []string{"1"} }, stepDiscard},
 		"a discard waits for the node":  {func(v *view) { v.Members[0].Discard, v.me.nodeRuns = []string{"1"}, false }, stepNone},
-		"held for an earlier round":     {func(v *view) { v.j.Held, v.j.Round = true, 1 }, stepHold},
-		"held, but not reported":        {func(v *view) { v.j.Held, v.Members[0].Held = true, false }, stepReport},
-		"moved, but not reported":       {func(v *view) { v.j.Held, v.Members[0].Has = true, 0 }, stepReport},
-		"others still have to stop":     {func(v *view) { v.j.Held, v.Phase = true, Holding; v.Wanted = 3 }, stepWait},
-		"all have stopped":              {func(v *view) { v.j.Held, v.Phase = true, Moving; v.Wanted = 3 }, stepMove},
-		"the records are being swapped": {func(v *view) { v.j.Held, v.Phase = true, Replacing }, stepWait},
-		"the records are in place":      {func(v *view) { v.j.Held, v.Phase = true, Restoring }, stepRelease},
+		"held for an earlier round":     {func(v *view) { v.j.Parked, v.j.Round = true, 1 }, stepPark},
+		"held, but not reported":        {func(v *view) { v.j.Parked, v.Members[0].Parked = true, false }, stepReport},
+		"moved, but not reported":       {func(v *view) { v.j.Parked, v.Members[0].Has = true, 0 }, stepReport},
+		"others still have to stop":     {func(v *view) { v.j.Parked, v.Phase = true, Parking; v.Wanted = 3 }, stepWait},
+		"all have stopped":              {func(v *view) { v.j.Parked, v.Phase = true, Moving; v.Wanted = 3 }, stepMove},
+		"the records are being swapped": {func(v *view) { v.j.Parked, v.Phase = true, Replacing }, stepWait},
+		"the records are in place":      {func(v *view) { v.j.Parked, v.Phase = true, Restoring }, stepRelease},
 	} {
 		v := &view{state: roundIn(Done), j: Journal{Round: 2, Database: 2}, me: situation{name: "m1", nodeRuns: true}}
 		c.change(v)
@@ -103,11 +103,11 @@ func TestAdvance(t *testing.T) {
 		change func(*state)
 		want   string // the beginning of the next phase, of "waits: TEXT" or of "fails: TEXT"
 	}{
-		{Holding, func(*state) {}, "moving"},
-		{Holding, func(s *state) { s.Members[1].Held, s.Members[1].Problem = false, "busy" }, "waits: stopping m2 (busy)."},
-		{Holding, func(s *state) { s.Members[0].Held, m1(s).Problem = false, "slow" }, "waits: stopping m1 (slow)."},
-		{Holding, func(s *state) { left(s); s.Members[0].Held, m1(s).Problem = false, "old" }, "waits: stopping m1. m1"},
-		{Holding, func(s *state) { s.cluster.Members, s.Members[0].Held = nil, false }, "waits: stopping m1. m1"},
+		{Parking, func(*state) {}, "moving"},
+		{Parking, func(s *state) { s.Members[1].Parked, s.Members[1].Problem = false, "busy" }, "waits: stopping m2 (busy)."},
+		{Parking, func(s *state) { s.Members[0].Parked, m1(s).Problem = false, "slow" }, "waits: stopping m1 (slow)."},
+		{Parking, func(s *state) { left(s); s.Members[0].Parked, m1(s).Problem = false, "old" }, "waits: stopping m1. m1"},
+		{Parking, func(s *state) { s.cluster.Members, s.Members[0].Parked = nil, false }, "waits: stopping m1. m1"},
 		{Moving, func(s *state) { s.Members[1].Has = 0 }, "waits: moving the files of m2."},
 		{Moving, func(*state) {}, "waits: waiting for the manager of m1 to leave"},
 		{Moving, left, "replacing"},

@@ -19,8 +19,8 @@ const JournalName = "restore-in-place.json"
 // Journal is one member's progress. It is on disk, because a manager starts before it can read the store.
 type Journal struct {
 	Round int64 `json:"round"`
-	// Held is true while the manager must not start a node. Database then says which files are in place.
-	Held     bool     `json:"held,omitempty"`
+	// Parked is true while the manager must not start a node. Database then says which files are in place.
+	Parked   bool     `json:"held,omitempty"`
 	Database Database `json:"database"`
 	Move     Move     `json:"move,omitzero"` // in progress
 	// Restoring is true while the cluster has no database, and only the member with a Target may create one.

@@ -196,7 +196,7 @@ func (h *host) boot() {
 	h.crashed, h.off = false, false
 	h.agent = &Agent{Store: h, Cluster: string(orders), Member: h.name, Files: h, Journal: h.journal, Log: zap.NewNop()}
 	h.agent.Check = func(context.Context, Question, string, []Aside) (Reply, error) { return h.reply(), nil }
-	h.agent.me = situation{name: h.name, nodeRuns: !h.journal.Held && h.journal.Target == nil, leftovers: h.journal.Target != nil}
+	h.agent.me = situation{name: h.name, nodeRuns: !h.journal.Parked && h.journal.Target == nil, leftovers: h.journal.Target != nil}
 }
 
 func (h *host) reply() Reply {
@@ -327,7 +327,7 @@ func (m *model) wantServing(data string) {
 		m.Fatalf("got the record %+v, which waits with %+v, and the cluster %+v, want a finished round", s.Record, s.advance(time.Time{}), s.cluster)
 	}
 	for _, h := range m.hosts {
-		if !h.off && (h.data != data || h.journal.Held || h.journal.Restoring) {
+		if !h.off && (h.data != data || h.journal.Parked || h.journal.Restoring) {
 			m.Fatalf("%s has the database %q and the journal %+v, want %q", h.name, h.data, h.journal, data)
 		}
 	}

@@ -30,7 +30,7 @@ type Phase string
 
 // The phases, in order. A round has either Restoring or Starting.
 const (
-	Holding   Phase = "holding"   // the servers stop, and the managers end their nodes
+	Parking   Phase = "holding"   // the servers stop, and the managers end their nodes
 	Moving    Phase = "moving"    // the members move their files
 	Replacing Phase = "replacing" // the cluster's records are replaced
 	Restoring Phase = "restoring" // one member restores the backup
@@ -39,8 +39,8 @@ const (
 	Done      Phase = "done"
 )
 
-// holds reports whether no node may run.
-func (p Phase) holds() bool { return p == Holding || p == Moving || p == Replacing }
+// parks reports whether no node may run.
+func (p Phase) parks() bool { return p == Parking || p == Moving || p == Replacing }
 
 // Database identifies one of the databases that a cluster has had, by the round that has restored it. The system
 // identifier cannot do that, because openGauss keeps it in a restore.
@@ -100,7 +100,7 @@ type Member struct {
 	// Absent is true if the round does not wait for the member. It catches up when its manager reads the record.
 	Absent bool     `json:"absent,omitempty"`
 	Leads  bool     `json:"leads,omitempty"` // its tags let it create a database
-	Held   bool     `json:"held,omitempty"`
+	Parked bool     `json:"held,omitempty"`
 	Has    Database `json:"has"`
 	// Lacks is true if the files that an undo would bring back were deleted. The member then copies the primary.
 	Lacks   bool     `json:"lacks,omitempty"`

@@ -287,11 +287,11 @@ func TestNoFileMovesWhileOneServerRuns(t *testing.T) {
 	stuck.serverRuns = true
 	m.run(restoreTo(10))
 	s := m.load()
-	if got := s.member(stuck.name); s.Phase != Holding || got.Held || got.Problem != errServerRuns.Error() {
+	if got := s.member(stuck.name); s.Phase != Parking || got.Parked || got.Problem != errServerRuns.Error() {
 		t.Errorf("the restore has the phase %s and the member %+v, want it to wait for that server and to say so", s.Phase, got)
 	}
 	for _, h := range m.hosts {
-		if h.data != original || h.journal.Held == h.serverRuns {
+		if h.data != original || h.journal.Parked == h.serverRuns {
 			t.Errorf("%s has the database %q and the journal %+v, want the original, and a hold only without a server", h.name, h.data, h.journal)
 		}
 	}
