@@ -196,6 +196,9 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 	if err := co.checkBuildIsReplayable(ctx); err != nil {
 		return uncertain(err)
 	}
+	if err := co.dir.Sync(ctx); err != nil {
+		return uncertain(err)
+	}
 	op := datacheck.Rewind
 	if full {
 		op = datacheck.Copy

@@ -12,7 +12,7 @@ import (
 // The tools of openGauss and PostgreSQL end a failure with a summary, a hint or their cleanup, and print harmless
 // complaints before it. The patterns below are their wording in the C locale.
 var (
-	noise = regexp.MustCompile(`\[Alarm Module\]|cgroup config|gscgroup_|stop failed, killing gaussdb|: command \[ps `) // read-only
+	noise = regexp.MustCompile(`\[Alarm Module\]|cgroup config|gscgroup_|stop failed, killing gaussdb|: command \[ps |could not create any HA TCP`) // read-only
 	// connected ends a tool's search for its source. Failures before it belong to other servers.
 	connected = regexp.MustCompile(`try host\(.*\) port\(\d+\) success|connect(ed)? to server success`) // read-only
 	// unavailable is the answer of a server that is down or is no primary, which a tool with several addresses expects.
