@@ -90,7 +90,7 @@ func (c *cluster) strikePrimary(strike func(*host)) {
 	strike(old)
 	struck := c.Now()
 	replaced := func() bool { return c.primary() != old }
-	if f.Successor != "" {
+	if f.Successor != "" || c.is(group) { // a DCF group has no forecast, and always elects
 		c.Until("writes on a successor, as the forecast says", replaced)
 		c.Note("%s has replaced %s after %.1f s, of at most %.1f s", c.primary(), old, (c.Now() - struck).Seconds(), f.HostLostSeconds)
 		c.checkLoss()
@@ -153,6 +153,9 @@ func (c *cluster) newTerms() (terms []ha.TermEntry) {
 // checkOneWriter looks for a row between two rows of another server, which follow each other faster than two changes of primary could.
 func (c *cluster) checkOneWriter() {
 	c.Helper()
+	if c.trial.unconfirmed {
+		return
+	}
 	acks := c.acksSince(c.trial.began)
 	for i := 2; i < len(acks); i++ {
 		before, between, after := acks[i-2], acks[i-1], acks[i]

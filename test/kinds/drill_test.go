@@ -41,6 +41,8 @@ type trial struct {
 	safe     time.Time      // the latest time up to which all writes were said to be safe
 	confirms []ha.AlarmCode // the operator can confirm the conditions of the remedies for these alarms
 	tried    map[string]bool
+	// unconfirmed is true if an alarm has said that commits wait for no other server. A deposed leader then acknowledges them too.
+	unconfirmed bool
 }
 
 func TestKinds(t *testing.T) {

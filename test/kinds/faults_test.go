@@ -118,8 +118,12 @@ func (c *cluster) loseUnconfirmedCommits() {
 	since := c.Now()
 	c.Until("the alarm, or the time in which it is due", func() bool {
 		v := c.status()
-		return v.has(ha.AlarmUnconfirmedCommits) || c.Now() > since+time.Minute
+		c.trial.unconfirmed = v.has(ha.AlarmUnconfirmedCommits)
+		return c.trial.unconfirmed || c.Now() > since+time.Minute
 	})
+	if c.trial.unconfirmed {
+		c.trial.warning = "an alarm"
+	}
 	c.strikePrimary(c.isolate)
 	for _, h := range c.hosts { // the leader has sent its file to the followers
 		setLevel(h, "on")
