@@ -15,7 +15,7 @@ import (
 )
 
 // Sync makes the data directory durable, with its WAL and its tablespaces. An incremental build syncs only
-// the WAL (file_ops.cpp: close_target_file), so a power loss would undo some of its changes to the other files.
+// the WAL (pg_rewind/file_ops.cpp), so a power loss would undo some of its changes to the other files.
 func (d *Dir) Sync(ctx context.Context) error {
 	roots := []string{d.DataDir}
 	if wal := d.LinkedElsewhere(d.Path(walDir)); wal != "" {
