@@ -14,7 +14,7 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 compile:
-	@echo "Compiling gausskit. The first time, that takes about 4 minutes on two cores."
+	@echo "Compiling gausskit. The first time, that takes about 2 minutes on two cores."
 	$(GO) build -o bin/ ./cmd/gausskit
 
 demo: compile ## build bin/gausskit, and show a failover of three members; unpacks PostgreSQL into a cache if it is missing
