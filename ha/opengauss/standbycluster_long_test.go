@@ -308,7 +308,7 @@ func move(t *testing.T, from, to *site) {
 	}
 	s, err := to.admin.Status(to.ctx)
 	if err != nil || s.Reign.Loss.Kind != ha.LossSafe {
-		t.Errorf("on record: %v, %v; want s.Reign.Loss.Kind = LossSafe and no error", s.Reign.Loss, err)
+		t.Errorf("the recorded loss is %v, with the error %v; want a safe promotion and no error", s.Reign.Loss, err)
 	}
 	from.follows("")
 	to.reaches(from)

@@ -194,7 +194,7 @@ func move(t *testing.T, from, to *site) {
 		t.Errorf("%s of %d acknowledged rows are there", has, len(acked))
 	}
 	if r := to.status().Reign; r.Loss.Kind != ha.LossSafe {
-		t.Errorf("on record: %v; want r.Loss.Kind = LossSafe", r.Loss)
+		t.Errorf("the recorded loss is %v, want a safe promotion", r.Loss)
 	}
 	from.follows("")
 	to.reaches(from)

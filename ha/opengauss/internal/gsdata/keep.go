@@ -62,7 +62,10 @@ func (d *Dir) keep(entry fs.DirEntry) error {
 	if !info.IsDir() && !info.Mode().IsRegular() && info.Mode()&fs.ModeSymlink == 0 {
 		return nil // a socket or a pipe has no content
 	}
-	if err := errors.Join(d.MakeDir(d.RunDir), d.MakeDir(filepath.Dir(to))); err != nil {
+	if err := d.MakeDir(d.RunDir); err != nil {
+		return err
+	}
+	if err := d.MakeDir(filepath.Dir(to)); err != nil {
 		return err
 	}
 	return privilege.As(d.Owner, func() error {
