@@ -29,14 +29,20 @@ func (in *instance) startFailure() string {
 	if from == nil {
 		return "" // the log may be that of an earlier server
 	}
-	log := engine.ReadLogEnd(in.dir.RunPath(logName), from.offset)
-	if file := in.conf.NewestCollectorFile(from.at); file != "" {
-		log += "\n" + engine.ReadLogEnd(file, 0)
-	}
+	log := engine.ReadLogEnd(in.dir.RunPath(logName), from.offset) + "\n" + in.collectedLog()
 	if line := engine.LastFatal(log); line != "" {
 		return "; its log says: " + line
 	}
 	return ""
+}
+
+// collectedLog returns the end of the collector's file, or "" if it has not been written since the last start.
+func (in *instance) collectedLog() string {
+	from := in.logFrom.Load()
+	if from == nil {
+		return ""
+	}
+	return engine.ReadLogEnd(in.conf.NewestCollectorFile(from.at), 0)
 }
 
 // logPosition is where the log of a server begins.

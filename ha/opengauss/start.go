@@ -322,7 +322,7 @@ func (la *launcher) startFailure(exit error, logBegin int64) error {
 	if err != nil {
 		text = err.Error()
 	}
-	failure := &CommandError{Command: CommandServer, ExitCode: -1, Outcome: Failed, Line: whyFailed(text)}
+	failure := &CommandError{Command: CommandServer, ExitCode: -1, Outcome: Failed, Line: whyExited(text, la.collectedLog())}
 	if x := (*command.ExitError)(nil); errors.As(exit, &x) {
 		failure.ExitCode = x.Code
 	}
@@ -333,6 +333,14 @@ func (la *launcher) startFailure(exit error, logBegin int64) error {
 		return fmt.Errorf("%w; possible cause: %s", failure, doubts[0].Error())
 	}
 	return failure
+}
+
+// whyExited returns the line that explains a server's exit. Once the log collector runs, the server's own output has only warnings.
+func whyExited(output, collected string) string {
+	if fatal := engine.LastFatal(collected); fatal != "" {
+		return fatal
+	}
+	return whyFailed(output)
 }
 
 // errGone means that the server exited during a wait.
