@@ -128,8 +128,8 @@ type Observation struct {
 	Watched bool `json:"watched,omitempty"`
 	// Alarm is how long a watched stream must be silent before the engine signals the manager. It is
 	// 0 if the manager has to poll, or if the stream has already been silent that long. The special
-	// value 1 ns means that polling is useless, because the Silent field is always 0 while the standby
-	// streams.
+	// value 1 ns means that polling is useless, because the Silent field of a streaming standby is 0
+	// until the engine signals.
 	Alarm     time.Duration `json:"alarm,omitempty"`
 	Sync      SyncSet       `json:"sync"` // synchronous set in effect on a primary
 	Receivers []Receiver    `json:"receivers,omitempty"`

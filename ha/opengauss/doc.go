@@ -194,11 +194,12 @@
 // ([ErrStandbyCluster]). It adopts the members of a gs_sdr standby cluster if the managed cluster
 // follows the other one.
 //
-// Observation.Silent is always 0 while WAL is streaming, because no view shows when the upstream
+// Observation.Silent is normally 0 while WAL is streaming, because no view shows when the upstream
 // last sent a message. The server itself pings a silent upstream after half of
 // wal_receiver_timeout, and terminates its receiver after the whole timeout. The timeout is set
 // from Upstream.Patience. The engine then queries the upstream once more, for a fifth of that time.
-// An upstream that closed the connection counts as having responded.
+// An upstream that closed the connection counts as having responded. A receiver does not time out after
+// its clock was set back; on Linux, Silent then shows how long its connection has received nothing.
 //
 // For copy_secure_files, gs_ctl accepts a password only as an argument, so that command is
 // rejected. [Native.CopySecureFiles] copies the files without gs_ctl.

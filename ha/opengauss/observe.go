@@ -133,7 +133,17 @@ func (mo *monitor) observeServer(ctx context.Context, pid int, o *ha.Observation
 		}
 		return err
 	}
-	if err := mo.observeStandby(ctx, s, p, o); err != nil || mo.cfg.DCF {
+	describeReplica(s, p, mo.managed.restart.ofOtherTool(), o)
+	if mo.cfg.DCF {
+		err := mo.observeFollower(ctx, o)
+		o.Streaming = o.Streaming && !s.NeedsBuild() // it is connected to the leader but accepts no WAL
+		return err
+	}
+	r, err := mo.watch.Receiver(ctx)
+	if err != nil {
+		return err
+	}
+	if err := mo.observeStandby(ctx, s, p, r, o); err != nil {
 		return err
 	}
 	// The promotion of a standby cluster waits until the main standby's own standbys have its WAL.
@@ -141,7 +151,7 @@ func (mo *monitor) observeServer(ctx context.Context, pid int, o *ha.Observation
 		o.Receivers = receiversOf(senders)
 	}
 	if o.Streaming {
-		mo.watchStream(pid, o)
+		mo.watchStream(ctx, pid, r, o)
 		mo.knowSystem(pid)
 	} else {
 		o.Silent = mo.stream.Silence()
@@ -264,25 +274,20 @@ func receiversOf(senders []Downstream) []ha.Receiver {
 	return found
 }
 
-// observeStandby adds the state of a server that is not a primary.
-func (mo *monitor) observeStandby(ctx context.Context, s HAState, p Position, o *ha.Observation) error {
+// describeReplica adds the state that every server other than a primary has.
+func describeReplica(s HAState, p Position, ofOtherTool bool, o *ha.Observation) {
 	o.LSN, o.Applied = max(p.Received, p.Applied), p.Applied
 	if s.NeedsBuild() {
 		o.ProblemCode, o.Problem = cause.NeedsBuild, "needs a build: "+string(s.Detail)
 	}
-	o.Untaken = s.Role == ha.RoleMainStandby || mo.managed.restart.ofOtherTool()
+	o.Untaken = s.Role == ha.RoleMainStandby || ofOtherTool
 	if o.Untaken {
 		o.Unfit = "another tool set it up as a member of a disaster recovery standby cluster"
 	}
-	if mo.cfg.DCF {
-		err := mo.observeFollower(ctx, o)
-		o.Streaming = o.Streaming && !s.NeedsBuild() // it is connected to the leader but accepts no WAL
-		return err
-	}
-	r, err := mo.watch.Receiver(ctx)
-	if err != nil {
-		return err
-	}
+}
+
+// observeStandby adds the state of streaming replication. The receiver is nil if the server has none.
+func (mo *monitor) observeStandby(ctx context.Context, s HAState, p Position, r *Receiver, o *ha.Observation) (err error) {
 	if r != nil && s.State == StateNeedRepair { // the receiver may have connected, and added to the position, since then
 		if s, err = mo.watch.State(ctx); err != nil {
 			return err

@@ -69,8 +69,13 @@ func eachThread(pid int, visit func(tid int, name string) bool) (known bool) {
 
 // watchStream watches the receiver thread of a streaming server, and records in o that the thread's
 // exit will be reported. No system view shows that the upstream has stopped sending, but the server
-// detects this itself and terminates the thread.
-func (mo *monitor) watchStream(pid int, o *ha.Observation) {
+// normally detects this itself and terminates the thread. The connection is watched too, for a receiver that does not.
+func (mo *monitor) watchStream(ctx context.Context, pid int, r *Receiver, o *ha.Observation) {
+	var overdue, idle time.Duration // both are 0 if the receiver has no timeout
+	if timeout, err := time.ParseDuration(mo.managed.keep.wanted()); err == nil && timeout > 0 {
+		overdue = timeout + timeout/4
+		idle, o.Silent = outlivedTimeout(ctx, r.Channel.idle, o.Address, overdue)
+	}
 	tid, heard := mo.stream.Watched()
 	if heard && tid == 0 {
 		tid, _ = findReceiver(pid)
@@ -80,12 +85,33 @@ func (mo *monitor) watchStream(pid int, o *ha.Observation) {
 	}
 	watched, alarmed := mo.stream.Watch(postmaster.Receiver{
 		ID: tid, Gone: func(ctx context.Context) error { return postmaster.WaitThreadGone(ctx, pid, tid) },
-		Before: mo.silenceBefore,
-	}, time.Now(), 0)
+		Silence: func() (time.Duration, bool) { return r.Channel.idle(), true },
+		Before:  mo.silenceBefore,
+	}, time.Now().Add(-idle), overdue)
 	o.Watched = watched
-	if alarmed {
+	if alarmed || (watched && overdue == 0) {
 		o.Alarm = 1
 	}
+}
+
+// outlivedTimeout returns how long the upstream has given no sign of life. It returns that time as silent too if
+// the receiver is overdue, and otherwise 0.
+//
+// After the host's clock is set back, a receiver does not time out until the clock has caught up, even on a later
+// connection (walreceiver.cpp: WalRecCheckTimeOut). It does not ping an idle upstream either, so this function does.
+func outlivedTimeout(ctx context.Context, connectionIdle func() time.Duration, upstream string, overdue time.Duration) (idle, silent time.Duration) {
+	if idle = connectionIdle(); idle < overdue {
+		return idle, 0
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(overdue/2, time.Second))
+	defer cancel()
+	if upstream == "" || postmaster.Speaks(ctx, upstream) {
+		return 0, 0
+	}
+	if idle = connectionIdle(); idle < overdue {
+		return idle, 0
+	}
+	return idle, idle
 }
 
 // silenceBefore estimates how long the upstream had been silent when the WAL receiver exited. If

@@ -87,10 +87,24 @@ func (r *replies) update(senders []Downstream, receivers []ha.Receiver, received
 
 // received returns how many bytes the local end of a connection has received.
 func (c Channel) received() (uint64, error) {
+	t, err := c.traffic()
+	return t.Bytes, err
+}
+
+// idle returns how long the local end of a connection has received nothing, or 0 if that is unknown.
+func (c Channel) idle() time.Duration {
+	t, err := c.traffic()
+	if err != nil {
+		return 0
+	}
+	return t.Idle
+}
+
+func (c Channel) traffic() (engine.Traffic, error) {
 	local, lerr := netip.ParseAddr(c.Local.Host)
 	remote, rerr := netip.ParseAddr(c.Remote.Host)
 	if lerr != nil || rerr != nil {
-		return 0, fmt.Errorf("%w: the server does not show the addresses of the connection", errors.ErrUnsupported)
+		return engine.Traffic{}, fmt.Errorf("%w: the server does not show the addresses of the connection", errors.ErrUnsupported)
 	}
 	return engine.Received(netip.AddrPortFrom(local.Unmap(), uint16(c.Local.Port)), netip.AddrPortFrom(remote.Unmap(), uint16(c.Remote.Port)))
 }

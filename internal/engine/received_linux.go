@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -32,37 +33,39 @@ const (
 	tcpEstablished = 1
 )
 
-// Received returns how many bytes an established TCP connection of any process in this network namespace has
+// Received describes the data that an established TCP connection of any process in this network namespace has
 // received. It needs no privileges. The error matches [errors.ErrUnsupported] if the kernel or a sandbox does
 // not provide the count, or if neither the connection nor a listener on its local address is visible.
-func Received(local, remote netip.AddrPort) (uint64, error) {
+func Received(local, remote netip.AddrPort) (Traffic, error) {
 	reply, err := askKernel(local, remote)
 	if err == nil {
-		var count uint64
-		if count, err = countIn(reply); err == nil {
-			return count, nil
+		var t Traffic
+		if t, err = trafficIn(reply); err == nil {
+			return t, nil
 		}
 	}
 	permanent := []error{unix.ENOENT, unix.EPERM, unix.EACCES, unix.EINVAL, unix.EAFNOSUPPORT, unix.EPROTONOSUPPORT}
 	if slices.Contains(permanent, err) {
 		err = fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 	}
-	return 0, fmt.Errorf("cannot examine the connection from %s to %s: %w", remote, local, err)
+	return Traffic{}, fmt.Errorf("cannot examine the connection from %s to %s: %w", remote, local, err)
 }
 
-func countIn(reply []byte) (uint64, error) {
+func trafficIn(reply []byte) (Traffic, error) {
 	if state := reply[1]; state != tcpEstablished { // the kernel describes the listener if the connection is gone
-		return 0, net.ErrClosed
+		return Traffic{}, net.ErrClosed
 	}
 	const countAt = unix.SizeofRtAttr + int(unsafe.Offsetof(unix.TCPInfo{}.Bytes_received))
+	const idleAt = unix.SizeofRtAttr + int(unsafe.Offsetof(unix.TCPInfo{}.Last_data_recv))
 	for rest := reply[diagReplySize:]; len(rest) >= countAt+8; {
 		size, kind := int(binary.NativeEndian.Uint16(rest)), binary.NativeEndian.Uint16(rest[2:])
 		if kind == diagInfo && size >= countAt+8 {
-			return binary.NativeEndian.Uint64(rest[countAt:]), nil
+			idle := time.Duration(binary.NativeEndian.Uint32(rest[idleAt:])) * time.Millisecond
+			return Traffic{Bytes: binary.NativeEndian.Uint64(rest[countAt:]), Idle: idle}, nil
 		}
 		rest = rest[min(max((size+3)&^3, unix.SizeofRtAttr), len(rest)):]
 	}
-	return 0, errors.ErrUnsupported // before Linux 4.1
+	return Traffic{}, errors.ErrUnsupported // before Linux 4.1
 }
 
 // askKernel returns the body of the kernel's reply, which has at least diagReplySize bytes.

@@ -8,12 +8,14 @@ import (
 	"net"
 	"net/netip"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestReceivedCountsOnlyThePeersData(t *testing.T) {
+	began := time.Now()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	testkit.Must(t, err)
 	defer l.Close()
@@ -34,12 +36,15 @@ func TestReceivedCountsOnlyThePeersData(t *testing.T) {
 		_, werr := from.Write([]byte("x"))
 		_, rerr := to.Read(make([]byte, 1))
 		got, err := engine.Received(local, remote)
-		if testkit.Must(t, werr, rerr, err); got != want {
-			t.Errorf("received %d bytes, want %d", got, want)
+		if testkit.Must(t, werr, rerr, err); got.Bytes != want {
+			t.Errorf("received %d bytes, want %d", got.Bytes, want)
+		}
+		if age := time.Since(began); got.Idle > age+20*time.Millisecond { // the kernel counts in ticks
+			t.Errorf("the connection is idle for %v, want at most its age of %v", got.Idle, age)
 		}
 	}
-	send(server, client, before) // an acknowledgment is no message
-	send(client, server, before+1)
+	send(server, client, before.Bytes) // an acknowledgment is no message
+	send(client, server, before.Bytes+1)
 	testkit.Must(t, client.Close())
 	if _, err := server.Read(make([]byte, 1)); err == nil {
 		t.Fatal("the connection is still open")

@@ -11,4 +11,4 @@ import (
 )
 
 // Received is available only on Linux.
-func Received(_, _ netip.AddrPort) (uint64, error) { return 0, errors.ErrUnsupported }
+func Received(_, _ netip.AddrPort) (Traffic, error) { return Traffic{}, errors.ErrUnsupported }

@@ -199,7 +199,7 @@ func (s *Stream) awaitSilence(ctx context.Context, r Receiver, due *time.Timer) 
 			return // awaitEnd reports the exit
 		}
 		s.mu.Lock()
-		speaks := streams && s.note(asked.Add(-silent))
+		speaks := streams && s.mu.id == r.ID && s.note(asked.Add(-silent)) // the receiver may have exited meanwhile
 		s.mu.Unlock()
 		if !speaks {
 			s.notify()
