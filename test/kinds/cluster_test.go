@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/fakeclock"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/test/fixture"
@@ -43,6 +44,7 @@ type host struct {
 	site    *site
 	witness bool
 	power   *hostlab.PowerSwitch // nil without fence devices
+	clock   *fakeclock.Clock     // of its manager and its server
 
 	off bool
 	// lost is when the host became unavailable to the operator, until writes resume without it. It is zero otherwise.
@@ -86,6 +88,12 @@ func (c *cluster) host(name ha.MemberID) *host {
 func (c *cluster) standbys() []*host {
 	primary := c.primary()
 	return fixture.Without(members(primary.site.hosts), primary)
+}
+
+func (c *cluster) launch(h *fixture.Host) *exec.Cmd {
+	cmd := h.Command(context.Background(), c.Program, "member", "-c", h.File)
+	cmd.Env = append(cmd.Environ(), c.host(h.ID()).clock.Env()...)
+	return cmd
 }
 
 // start powers hosts on if necessary, and starts their managers.

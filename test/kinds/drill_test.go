@@ -46,7 +46,7 @@ type trial struct {
 }
 
 func TestKinds(t *testing.T) {
-	events := selectEvents(t, slices.Concat(procedures(), faults()))
+	events := selectEvents(t, slices.Concat(procedures(), faults(), []event{{"restore", nil, (*cluster).restoreToATime}}))
 	for _, e := range []fixture.Engine{fixture.PostgreSQL, fixture.OpenGauss} {
 		t.Run(e.String(), func(t *testing.T) {
 			sideBySide(t, kinds(e), func(k kind) string { return k.name }, func(t *testing.T, k kind) { drill(t, e, k, events) })

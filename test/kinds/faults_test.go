@@ -6,6 +6,7 @@
 package kinds
 
 import (
+	"os"
 	"path/filepath"
 	"syscall"
 	"time"
@@ -20,15 +21,17 @@ func faults() []event {
 		{"kill-server", nil, (*cluster).killServer},
 		{"kill-manager", nil, (*cluster).killManager},
 		{"lose-standby", hasStandby, func(c *cluster) { c.powerOff(c.standbys()[0]) }},
-		{"lose-witness", only(witness), func(c *cluster) { c.powerOff(c.hosts[2]) }},
+		{"damage-standby", hasOwnCopy, (*cluster).damageStandby},
+		{"lose-witness", only(witness, pool), func(c *cluster) { c.powerOff(c.hosts[2]) }},
 		{"lose-primary", nil, (*cluster).losePrimary},
+		{"correct-clock-and-lose-primary", hasStandby, (*cluster).losePrimaryAfterAClockJump},
 		{"cut-primary", except(single), (*cluster).cutPrimary},
 		{"blackout", nil, (*cluster).blackout},
-		{"pause-and-lose-primary", only(witness, devices, asynchronous, quorum), (*cluster).losePrimaryInPause},
+		{"pause-and-lose-primary", only(witness, devices, asynchronous, quorum, pool), (*cluster).losePrimaryInPause},
 		{"pause-replay-and-lose-primary", pausesReplay, (*cluster).losePrimaryWithPausedReplay},
 		{"lose-required-standby", only(quorum), (*cluster).loseRequiredStandby},
 		{"lose-unconfirmed-commits", only(group), (*cluster).loseUnconfirmedCommits},
-		{"lose-majority", only(witness, asynchronous, quorum, group), (*cluster).loseMajority},
+		{"lose-majority", only(witness, asynchronous, quorum, group, pool), (*cluster).loseMajority},
 		{"boot-outdated-standby", only(witness, devices), (*cluster).bootOutdatedStandby},
 		{"lose-site", only(twoSites), (*cluster).loseSite},
 	}
@@ -56,7 +59,32 @@ func (c *cluster) killManager() {
 	c.Kill(c.primary().Host)
 }
 
+// damageStandby deletes a standby's WAL directory, without which its server does not start.
+func (c *cluster) damageStandby() {
+	h := c.standbys()[0]
+	c.powerOff(h)
+	c.Must(os.RemoveAll(filepath.Join(h.Data, "pg_"+c.Engine.WAL())))
+	c.syncDisks()
+	c.start(h)
+}
+
 func (c *cluster) losePrimary() { c.strikePrimary(func(h *host) { c.powerOff(h) }) }
+
+// losePrimaryAfterAClockJump first gives a standby a clock that is ahead, and corrects it.
+func (c *cluster) losePrimaryAfterAClockJump() {
+	primary, standby := c.primary(), c.standbys()[0]
+	for _, offset := range []time.Duration{3 * time.Hour, 0} {
+		c.Note("the clock of %s is off by %v", standby, offset)
+		standby.clock.Set(offset)
+		c.awaitCopies()
+		c.awaitRows(20)
+	}
+	c.awaitHealth()
+	if c.primary() != primary && !c.is(group) { // DCF's own timers may cause an election
+		c.Errorf("%s has replaced %s because of a standby's clock, want no failover", c.primary(), primary)
+	}
+	c.losePrimary()
+}
 
 func (c *cluster) isolate(h *host) { c.separate([]*host{h}, fixture.Without(c.hosts, h)) }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/fakeclock"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/test/fixture"
 )
@@ -26,6 +27,7 @@ const (
 	quorum       = "quorum"
 	twoSites     = "sites"
 	group        = "dcf"
+	pool         = "storage"
 )
 
 // A kind is a layout of hosts with its mode.
@@ -46,7 +48,7 @@ func kinds(e fixture.Engine) []kind {
 		{single, 1, plain},
 	}
 	if e == fixture.OpenGauss {
-		all = append(all, kind{group, 3, func(c *cluster) { c.initialize(c.hosts, "--dcf") }})
+		all = append(all, kind{group, 3, func(c *cluster) { c.initialize(c.hosts, "--dcf") }}, kind{pool, 3, (*cluster).createPool})
 	}
 	return all
 }
@@ -80,11 +82,14 @@ func newCluster(t *testing.T, e fixture.Engine, k kind) *cluster {
 	c.KeepFiles = *keepFlag
 	c.Explain = c.describe
 	c.Build(*programFlag)
-	c.AddDisks()
-	c.Use(e)
 	for _, h := range lab.Hosts {
 		c.MustRun(exec.Command("chown", e.User()+":", h.Dir))
-		c.hosts = append(c.hosts, &host{Host: h})
+		c.hosts = append(c.hosts, &host{Host: h, clock: fakeclock.New(t)})
+	}
+	c.Launch = c.launch
+	if !c.is(pool) { // its managers must share the servers' IPC namespace, and it has its own directories
+		c.AddDisks()
+		c.Use(e)
 	}
 	k.create(c)
 	c.syncDisks()
@@ -131,6 +136,10 @@ func (c *cluster) createWithWitness() {
 	flags := []string{"--witness", third.Name + "=" + third.Addr}
 	c.initialize(members, flags...)
 	c.run(third, slices.Concat(c.initArguments(), flags, addresses(members), []string{"--data-dir", third.Data})...)
+	c.addWitness(third)
+}
+
+func (c *cluster) addWitness(third *host) {
 	third.witness, third.site = true, c.sites[0]
 	c.sites[0].hosts = c.hosts
 	c.Hosts = c.Hosts[:2] // the lab compares their tables

@@ -27,6 +27,9 @@ func procedures() []event {
 		{"reinit", nil, (*cluster).reinit},
 		{"parameters", nil, (*cluster).changeParameters},
 		{"patch-hosts", nil, (*cluster).patchHost},
+		{"upgrade-gausskit", nil, (*cluster).replaceManagers},
+		{"replace-host", hasOwnCopy, (*cluster).replaceHost},
+		{"remove-and-add", hasOwnCopy, (*cluster).removeAndAdd},
 		{"stop-start", nil, (*cluster).stopAndStart},
 		{"verify", nil, func(c *cluster) { c.asPrinted(c.primary(), "operate/verify.md", "gausskit verify --quick") }},
 	}
@@ -136,6 +139,10 @@ func (c *cluster) reinit() {
 		return
 	}
 	name := c.standbys()[0].Name
+	if c.is(pool) {
+		c.doesNotApply(page, "On shared storage, members have no copy of their own", command, "m3", name)
+		return
+	}
 	if c.is(witness, devices) {
 		c.doesNotApply(page, "In a pair with synchronous replication, add `--force`", command, "m3", name)
 		name += " --force"
@@ -176,6 +183,23 @@ func (c *cluster) patchHost() {
 	c.start(h)
 	c.AwaitOutput(h.Host, 0, "", "status")
 	c.asPrinted(h, page, "gausskit downtime m3 --end", "m3", h.Name)
+}
+
+// replaceManagers follows the rolling upgrade, with the same program.
+func (c *cluster) replaceManagers() {
+	const page = "operate/upgrade-gausskit.md"
+	primary := c.primary()
+	server := c.ServerPID(primary.Host)
+	for _, h := range append(fixture.Without(c.hosts, primary), primary) {
+		c.asPrinted(h, page, "gausskit member --check")
+		c.Restart(h.Host)
+		c.awaitHealth()
+		c.AwaitOutput(h.Host, 0, "", c.printed(page, "gausskit store status --check")...)
+	}
+	c.awaitCommit()
+	if c.primary() != primary || c.ServerPID(primary.Host) != server {
+		c.Errorf("FALSE CLAIM: the server of %s has not kept running as the primary", primary)
+	}
 }
 
 func (c *cluster) stopAndStart() {
