@@ -196,9 +196,6 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 	if err := co.checkBuildIsReplayable(ctx); err != nil {
 		return uncertain(err)
 	}
-	if err := co.dir.Sync(ctx); err != nil {
-		return uncertain(err)
-	}
 	op := datacheck.Rewind
 	if full {
 		op = datacheck.Copy
@@ -209,7 +206,7 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 	return uncertain(co.dir.MarkComplete())
 }
 
-// finishData calls Config.AfterCopy, and updates the records about data that has been copied or rewound.
+// finishData calls Config.AfterCopy, syncs data that has been copied or rewound, and updates the records about it.
 func (co *copier) finishData(ctx context.Context, up ha.Upstream, op datacheck.Operation, method string) error {
 	if err := co.dir.RemoveCopiedAudit(); err != nil {
 		return err
@@ -221,6 +218,9 @@ func (co *copier) finishData(ctx context.Context, up ha.Upstream, op datacheck.O
 		if err := co.cfg.AfterCopy(ctx, up); err != nil {
 			return fmt.Errorf("cannot adapt the copied data directory: %w", err)
 		}
+	}
+	if err := engine.SyncData(ctx, co.cfg.DataDir, co.dir.Owner); err != nil {
+		return err
 	}
 	if op == datacheck.Copy {
 		if err := co.dir.Unmark(gsdata.MissingMarker); err != nil {

@@ -41,6 +41,9 @@ func (co *copier) runFirstCopy(ctx context.Context, permit custody.Permit, targe
 		}
 	}
 	if err == nil {
+		err = engine.SyncData(ctx, co.cfg.DataDir, co.dir.Owner)
+	}
+	if err == nil {
 		return true
 	}
 	co.log.Warn("the copy program failed; falling back to pg_basebackup", zap.Error(err))

@@ -23,7 +23,7 @@ import (
 // errJobKilled means that a job ended without recording its exit status.
 var errJobKilled = errors.New("the build process was killed")
 
-// build runs a command that copies a database, or waits for one that is already running.
+// build runs a command that copies a database and syncs the result, or waits for one that is already running.
 func (s *Site) build(ctx context.Context, n *Node, report func(plan.Advance), args ...string) error {
 	job := path.Join(s.files(n), "build")
 	ask := func(script string, args ...string) (string, error) {
@@ -35,7 +35,7 @@ func (s *Site) build(ctx context.Context, n *Node, report func(plan.Advance), ar
 		return err
 	}
 	if state != "running" {
-		if _, err := ask(scripts.StartJob, args...); err != nil {
+		if _, err := ask(scripts.StartJob, append([]string{"sh", "-c", scripts.Synced, "sh", n.Dir}, args...)...); err != nil {
 			return err
 		}
 	}

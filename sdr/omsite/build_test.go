@@ -4,6 +4,7 @@
 package omsite
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -23,6 +24,26 @@ func TestStateOfABuild(t *testing.T) {
 		out, err := exec.CommandContext(t.Context(), "sh", "-ec", script, "sh", filepath.Join(t.TempDir(), "build")).CombinedOutput()
 		if got := strings.TrimSpace(string(out)); got != c.want || err != nil {
 			t.Errorf("%s: state = %q, %v, want %q", c.name, got, err, c.want)
+		}
+	}
+}
+
+func TestBuildIsSyncedBeforeItSucceeds(t *testing.T) {
+	data := t.TempDir()
+	testkit.Must(t, os.MkdirAll(data+"/pg_tblspc/1", 0o700))
+	for _, c := range []struct {
+		name, build, sync, want string
+		exit                    int
+	}{
+		{"success", "true", "true", "-f DATA/\n-f DATA/pg_tblspc/1/\n", 0},
+		{"failed build", "exit 3", "true", "", 3},
+		{"failed sync", "true", "false", "-f DATA/\n", 1},
+	} {
+		script := `sync() { [ "$1" != --help ] || { echo --file-system; return; }; echo "$@"; ` + c.sync + "; }\n" + scripts.Synced
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", script, "sh", data, "sh", "-c", c.build)
+		out, _ := cmd.CombinedOutput() // the exit code is checked
+		if got, exit := strings.ReplaceAll(string(out), data, "DATA"), cmd.ProcessState.ExitCode(); got != c.want || exit != c.exit {
+			t.Errorf("%s: sync got %q, and the exit code is %d; want %q and %d", c.name, got, exit, c.want, c.exit)
 		}
 	}
 }

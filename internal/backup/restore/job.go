@@ -145,7 +145,7 @@ func (j *Job) begin(step string) {
 }
 
 // Do runs the backup tool in the empty data directory, and then calls the engine's finish function,
-// which must call [Job.Recover].
+// which must call [Job.Recover]. The result is durable.
 func (j *Job) Do(ctx context.Context, finish func(context.Context) error) error {
 	defer j.step.Store(nil)
 	err := j.fetch(ctx)
@@ -154,6 +154,9 @@ func (j *Job) Do(ctx context.Context, finish func(context.Context) error) error 
 	}
 	if err == nil {
 		err = j.withOrigin(ctx, finish)
+	}
+	if err == nil && j.storage == nil { // DSS writes synchronously
+		err = engine.SyncData(ctx, j.DataDir, j.Account.Owner)
 	}
 	if err == nil {
 		return nil

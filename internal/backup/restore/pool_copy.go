@@ -48,5 +48,9 @@ func (p *Pool) Copy(ctx context.Context) (err error) {
 	if err := p.storage.Build(ctx, p.InstanceDir); err != nil {
 		return err
 	}
+	// gs_ctl syncs only the volumes (backup.cpp: BaseBackup), but backup_label is in the instance's directory.
+	if err := engine.SyncData(ctx, p.InstanceDir, p.Account.Owner); err != nil {
+		return err
+	}
 	return p.write(filepath.Join(p.RunDir, copiedFile), "")
 }

@@ -30,6 +30,12 @@ const StartJob = `job=$1; shift; mkdir -p -- "$(dirname -- "$job")"; rm -f -- "$
 setsid sh -c 'job=$1; shift; s=0; "$@" >"$job.log" 2>&1 </dev/null || s=$?; echo $s >"$job.new"; mv -f -- "$job.new" "$job.exit"' sh "$job" "$@" >/dev/null 2>&1 </dev/null &
 echo $! >"$job.pid"`
 
+// Synced runs a command that writes to the data directory $1, and then syncs the file systems of that database. An incremental
+// build syncs only the WAL, and a build on shared storage only the volumes. The option -f needs coreutils 8.24.
+const Synced = `data=$1; shift; "$@" || exit
+sync --help | grep -q -e --file-system || exec sync
+for d in "$data" "$data"/pg_xlog "$data"/pg_tblspc/*; do [ ! -d "$d" ] || sync -f "$d/" || exit; done`
+
 // AskJob prints the exit status, "running", or nothing if the job has disappeared. It looks for the process
 // first, because the job can finish between the two tests.
 const AskJob = `state=; if [ -e "$1.pid" ] && kill -0 "$(cat -- "$1.pid")" 2>/dev/null; then state=running; fi

@@ -120,6 +120,8 @@ func (h *Host) shell(w *World, script string, args []string, stdin string) plan.
 	case scripts.StartJob:
 		h.job = h.Do(w, plan.Command{Args: args[1:]})
 		h.Files[args[0]+".exit"] = strconv.Itoa(h.job.Exit)
+	case scripts.Synced:
+		return h.Do(w, plan.Command{Args: args[1:]})
 	case scripts.AskJob:
 		return printed("%s", h.Files[args[0]+".exit"])
 	case scripts.EndJob:
