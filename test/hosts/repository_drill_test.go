@@ -21,9 +21,10 @@ import (
 )
 
 var (
-	backupEvents = flag.Int("backup-events", 6, "number of events in TestRepositoryDrill")                                             // read-only
-	skipBusy     = flag.Bool("skip-busy", false, "TestRepositoryDrill omits a restore while the previous one runs, and does not wait") // read-only
-	keepFiles    = flag.Bool("keep-files", false, "a failed TestRepositoryDrill keeps its logs and disk images")                       // read-only
+	backupEvents = flag.Int("backup-events", 6, "number of events in TestRepositoryDrill")                                                  // read-only
+	firstEvent   = flag.Int("first-event", 1, "TestRepositoryDrill skips the seed's events before this one")                                // read-only
+	keepFiles    = flag.Bool("keep-files", false, "a failed TestRepositoryDrill keeps its logs and disk images")                            // read-only
+	eventTime    = flag.Duration("event-time", 0, "TestRepositoryDrill omits restores instead of waiting, while its events average longer") // read-only
 )
 
 // repositoryDrill lets shares come and go, clocks jump, and hosts lose their power with the data that they have not synced, while
@@ -31,10 +32,10 @@ var (
 // recovery point that it has stated. A restore to a time must end with exactly the row before that time.
 type repositoryDrill struct {
 	*shareLab
-	random    *rand.Rand
 	shareDisk *fixture.Disk
 	client    *testbed.TwoPhaseClient
 	pending   *drillRestore // runs on the spare host during the next events
+	due       time.Time     // when the present event should end, by -event-time
 
 	restores, toATime, omitted, powerLosses, blackouts int
 }
@@ -51,9 +52,9 @@ func TestRepositoryDrill(t *testing.T) {
 	fixture.EachEngine(t, create, func(s *shareLab) {
 		chosen := cmp.Or(*seed, rand.Uint64())
 		s.Logf("repeat these events with -seed %d", chosen)
-		d := &repositoryDrill{shareLab: s, random: rand.New(rand.NewPCG(chosen, 0))}
+		d := &repositoryDrill{shareLab: s}
 		d.start()
-		d.play()
+		d.play(d.draw(rand.New(rand.NewPCG(chosen, 0)))[*firstEvent-1:])
 	})
 }
 
@@ -70,25 +71,61 @@ func (d *repositoryDrill) start() {
 	d.awaitPoint("the creation of the table", time.Now())
 }
 
-func (d *repositoryDrill) play() {
-	first := d.backups()[0].Label
-	events := []func(*host){d.loseShare, d.jumpClock, d.failOver}
+// drillEvent is a fault, and what follows it.
+type drillEvent struct {
+	cause     func(*host)
+	target    *host
+	onPrimary bool          // replaces the target
+	pause     time.Duration // before the check
+	heals     bool
+}
+
+// draw returns the events of a seed. They do not depend on the cluster's state, and the primary is the target of half of them.
+func (d *repositoryDrill) draw(random *rand.Rand) (events []drillEvent) {
+	const day = 24 * time.Hour
+	offsets := []time.Duration{30 * day, -30 * day, 3 * time.Hour, -3 * time.Hour}
+	failovers := []func(*host){d.switchOver, d.switchOver, d.blackOut, d.losePrimary, d.losePrimary, d.losePrimary}
+	kinds := []func() func(*host){
+		func() func(*host) { return d.loseShare },
+		func() func(*host) {
+			offset := offsets[random.IntN(len(offsets))]
+			return func(h *host) { d.jumpClock(h, offset) }
+		},
+		func() func(*host) {
+			fail := failovers[random.IntN(len(failovers))]
+			return func(*host) { fail(d.awaitFullRedundancy()) }
+		},
+	}
 	for i := range *backupEvents {
-		if i%len(events) == 0 {
-			d.random.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
+		if i%len(kinds) == 0 {
+			random.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
 		}
-		// The primary is the target of half the events. The random numbers do not depend on which member that is.
-		target := d.Hosts[d.random.IntN(len(d.Hosts))]
-		if d.random.IntN(4) == 0 {
-			target = cmp.Or(d.primaryAmong(d.Hosts), target)
+		events = append(events, drillEvent{
+			target:    d.Hosts[random.IntN(len(d.Hosts))],
+			onPrimary: random.IntN(4) == 0,
+			cause:     kinds[i%len(kinds)](),
+			pause:     time.Duration(random.Int64N(int64(2 * archiveTimeout))),
+			heals:     random.IntN(2) == 0,
+		})
+	}
+	return events
+}
+
+func (d *repositoryDrill) play(events []drillEvent) {
+	first := d.backups()[0].Label
+	d.due = time.Now()
+	for i, e := range events {
+		if e.onPrimary {
+			e.target = cmp.Or(d.primaryAmong(d.Hosts), e.target)
 		}
-		d.Note("event %d of %d", i+1, *backupEvents)
-		events[i%len(events)](target)
-		testbed.Wait(d.Context(), time.Duration(d.random.Int64N(int64(2*archiveTimeout))))
+		d.Note("event %d of %d", *firstEvent+i, *backupEvents)
+		d.due = d.due.Add(*eventTime)
+		e.cause(e.target)
+		testbed.Wait(d.Context(), e.pause)
 		if point, passes := d.check(); passes {
 			d.judge(point)
 		}
-		if d.random.IntN(2) == 0 {
+		if e.heals {
 			d.heal()
 		}
 	}
@@ -100,7 +137,7 @@ func (d *repositoryDrill) play() {
 		d.Errorf("the backups are %v, want %s among them, which is within the retention period", backups, first)
 	}
 	d.Logf("%d events, with %d power losses of the primary and %d of everything; %d restores, %d of them to a time; %d omitted",
-		*backupEvents, d.powerLosses, d.blackouts, d.restores, d.toATime, d.omitted)
+		len(events), d.powerLosses, d.blackouts, d.restores, d.toATime, d.omitted)
 }
 
 func (d *repositoryDrill) loseShare(h *host) {
@@ -109,10 +146,7 @@ func (d *repositoryDrill) loseShare(h *host) {
 }
 
 // jumpClock leaves the other clocks right, because no member can know that the majority is wrong.
-func (d *repositoryDrill) jumpClock(h *host) {
-	const day = 24 * time.Hour
-	offsets := []time.Duration{30 * day, -30 * day, 3 * time.Hour, -3 * time.Hour}
-	offset := offsets[d.random.IntN(len(offsets))]
+func (d *repositoryDrill) jumpClock(h *host, offset time.Duration) {
 	d.Note("the clock of %s is off by %v", h, offset)
 	for _, other := range d.Others(h) {
 		d.clocks[other].Set(0)
@@ -120,24 +154,21 @@ func (d *repositoryDrill) jumpClock(h *host) {
 	d.clocks[h].Set(offset)
 }
 
-func (d *repositoryDrill) failOver(*host) {
-	switch kind, primary := d.random.IntN(6), d.awaitFullRedundancy(); kind {
-	case 0, 1:
-		out, _ := fixture.Result(d.Command(primary, "switchover", "--yes")) // it may be refused
-		d.Note("switchover from %s\n%s", primary, out)
-	case 2:
-		d.blackOut()
-	default:
-		d.Note("%s loses its power", primary)
-		d.powerLosses++
-		d.PowerOff(primary)
-		d.app.AwaitCommit()
-		d.Boot(primary)
-	}
+func (d *repositoryDrill) switchOver(primary *host) {
+	out, _ := fixture.Result(d.Command(primary, "switchover", "--yes")) // it may be refused
+	d.Note("switchover from %s\n%s", primary, out)
+}
+
+func (d *repositoryDrill) losePrimary(primary *host) {
+	d.Note("%s loses its power", primary)
+	d.powerLosses++
+	d.PowerOff(primary)
+	d.app.AwaitCommit()
+	d.Boot(primary)
 }
 
 // blackOut cuts the power of all hosts and of the file server. The last recovery point must survive that.
-func (d *repositoryDrill) blackOut() {
+func (d *repositoryDrill) blackOut(*host) {
 	d.finishRestore()
 	point, passes := d.check()
 	d.Note("all hosts and the file server lose their power")
@@ -186,7 +217,8 @@ func (d *repositoryDrill) judge(point time.Time) {
 		d.Fatalf("the check passes with the recovery point %v, which is %v old\n%s", point, age, d.Explain())
 	}
 	d.Note("the check passes, and the recovery point is %v old", age.Round(time.Millisecond))
-	if *skipBusy && d.pending != nil && !d.says(d.spare, "/primary") {
+	if late := *eventTime > 0 && time.Now().After(d.due); late && d.pending != nil && !d.says(d.spare, "/primary") {
+		d.Note("omitted a restore, because the previous one still runs")
 		d.omitted++
 		return
 	}
