@@ -123,7 +123,7 @@ func (c *cluster) checkLoss() {
 	c.awaitCommit()
 	lost := c.ledger.Compare(acks, c.Rows(c.client(c.primary())))
 	terms := c.newTerms()
-	doubtful := slices.IndexFunc(terms, func(t ha.TermEntry) bool { return t.Loss.Kind != ha.LossSafe })
+	doubtful := slices.IndexFunc(terms, func(t term) bool { return t.Loss.Kind != ha.LossSafe || len(t.Restores) > 0 })
 	if len(lost) == 0 {
 		if doubtful >= 0 && c.trial.warning == "" {
 			t := terms[doubtful]
@@ -143,11 +143,17 @@ func (c *cluster) checkLoss() {
 	}
 }
 
+// term is an entry of "gausskit history -o json".
+type term struct {
+	ha.TermEntry
+	Restores []struct{} `json:"restores"`
+}
+
 // newTerms returns the terms in which the primary's site has begun to accept writes during the event.
-func (c *cluster) newTerms() (terms []ha.TermEntry) {
+func (c *cluster) newTerms() (terms []term) {
 	c.Await("the history", func() error { return c.read(c.Context(), c.primary().site, &terms, "history") })
 	began := c.wallTime(c.trial.began).UnixNano()
-	return slices.DeleteFunc(terms, func(t ha.TermEntry) bool { return t.Wall < began || t.Main })
+	return slices.DeleteFunc(terms, func(t term) bool { return t.Wall < began || t.Main })
 }
 
 // checkOneWriter looks for a row between two rows of another server, which follow each other faster than two changes of primary could.

@@ -232,6 +232,9 @@ func (s *state) checkRestored() verdict {
 	}
 	primary := c.Member(c.Reign.Holder)
 	if primary == nil || !c.Reign.Promoted || !slices.Contains([]ha.State{ha.StatePrimary, ha.StateLeading}, primary.Status.State) {
+		if restorer.Alive() && restorer.Status.DataCheck.State == ha.DataCheckPending { // it is not promoted before that
+			return verdict{waiting: "checking the restored database on " + string(s.Restorer)}
+		}
 		return verdict{waiting: "starting the restored database on " + s.describe([]ha.MemberID{s.Restorer})}
 	}
 	next := s.clone()
