@@ -78,17 +78,24 @@ func (c *cluster) awaitCopies() {
 	c.Helper()
 	c.awaitCommit()
 	newest := c.lastAck().N
+	c.Await("the latest row on all members", func() error { return c.checkCopies(newest) })
+}
+
+// checkCopies returns an error unless every member has a row.
+func (c *cluster) checkCopies(row int64) error {
 	for _, h := range members(c.hosts) {
-		c.Await("the latest row on "+h.Name, func() error {
-			return c.WithTimeout(func(ctx context.Context) error {
-				rows, err := c.client(h).Rows(ctx)
-				if err == nil && !slices.Contains(rows, newest) {
-					return fmt.Errorf("row %d is not among its %d rows", newest, len(rows))
-				}
-				return err
-			})
+		err := c.WithTimeout(func(ctx context.Context) error {
+			rows, err := c.client(h).Rows(ctx)
+			if err == nil && !slices.Contains(rows, row) {
+				return fmt.Errorf("row %d is not among its %d rows", row, len(rows))
+			}
+			return err
 		})
+		if err != nil {
+			return fmt.Errorf("%s: %w", h, err)
+		}
 	}
+	return nil
 }
 
 // wallTime converts a time of the ledger.

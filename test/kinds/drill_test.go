@@ -105,6 +105,5 @@ func (c *cluster) play(e event) {
 	c.checkLoss()
 	c.checkOneWriter()
 	c.restoreSettings()
-	c.awaitCopies()
 	c.Note("DONE %s on %s after %.0f s", e.name, c.kind.name, (c.Now() - c.trial.began).Seconds())
 }

@@ -64,6 +64,7 @@ func (c *cluster) damageStandby() {
 	h := c.standbys()[0]
 	c.powerOff(h)
 	c.Must(os.RemoveAll(filepath.Join(h.Data, "pg_"+c.Engine.WAL())))
+	c.trial.confirms = []ha.AlarmCode{ha.AlarmMemberProblem, ha.AlarmServerDown, ha.AlarmFilesMissing}
 	c.syncDisks()
 	c.start(h)
 }

@@ -33,13 +33,17 @@ type advice struct {
 func (c *cluster) settle() {
 	c.Helper()
 	situation, since := "", c.Now()
+	healthySince := since
 	c.Await("the remedies to heal the cluster", func() error {
 		c.supervise()
 		c.returnLostHosts()
-		asked := c.Now()
 		all, err := c.consult()
-		if err = errors.Join(err, c.faultsLeft()); err == nil && len(c.acksSince(asked)) > 0 {
-			return nil
+		if err = errors.Join(err, c.faultsLeft()); err != nil {
+			healthySince = c.Now()
+		} else if acks := c.acksSince(healthySince); len(acks) > 0 {
+			if err = c.checkCopies(acks[0].N); err == nil { // the status may still be that from before the fault
+				return nil
+			}
 		}
 		var texts []string
 		for _, a := range all {
