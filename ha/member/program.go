@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -20,11 +19,12 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
 
 // run runs a configured program. It passes only PATH, HOME, LANG and the given variables, because
-// the manager's environment can hold secrets. An error includes the last line of the program's
-// output.
+// the manager's environment can hold secrets. An error includes the line of the program's
+// output that names the cause, or else the last.
 func (p *Program) run(ctx context.Context, usual time.Duration, user *command.User, variables ...string) error {
 	limit := cmp.Or(time.Duration(p.Limit), usual)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
@@ -37,10 +37,9 @@ func (p *Program) run(ctx context.Context, usual time.Duration, user *command.Us
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	said := strings.Split(strings.TrimSpace(string(out.Stderr)), "\n")
-	if last := said[len(said)-1]; last != "" {
+	if line := cmp.Or(excerpt.Cause(string(out.Stderr)), excerpt.LastLine(out.Stderr)); line != "" {
 		const most = 300
-		err = fmt.Errorf("%w: %.*s", err, most, last)
+		err = fmt.Errorf("%w: %.*s", err, most, line)
 	}
 	return fmt.Errorf("%s: %w", p.Run[0], err)
 }

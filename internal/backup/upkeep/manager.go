@@ -5,6 +5,7 @@ package upkeep
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/backup"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
 
 // Node is the member's [ha.Node].
@@ -89,13 +91,14 @@ type taskOutput struct {
 // Progress shows the text in the status.
 func (o taskOutput) Progress(text string) { o.progress(text) }
 
-// runLogged runs a scheduled task, shows it in the status, logs its output, and returns the last line.
-func (g Manager) runLogged(ctx context.Context, task string, run func(out io.Writer) error, fields ...zap.Field) (last string, err error) {
+// runLogged runs a scheduled task, shows it in the status, logs its output, and returns the line that names the cause of a failure, or else the last.
+func (g Manager) runLogged(ctx context.Context, task string, run func(out io.Writer) error, fields ...zap.Field) (said string, err error) {
 	log, began := g.Log, time.Now()
 	log.Info("starting a scheduled "+task, fields...)
 	progress, end := g.Node.BeginWork("a scheduled " + task)
 	defer end()
 	from, to := io.Pipe()
+	var tail []string
 	var reader sync.WaitGroup
 	reader.Go(func() {
 		for lines := bufio.NewReader(from); ; {
@@ -104,7 +107,7 @@ func (g Manager) runLogged(ctx context.Context, task string, run func(out io.Wri
 				return
 			}
 			if text := strings.TrimSpace(string(line)); text != "" {
-				last = text
+				tail = append(tail[max(0, len(tail)-50):], text)
 				log.Named("backup").Info(text)
 			}
 		}
@@ -118,5 +121,6 @@ func (g Manager) runLogged(ctx context.Context, task string, run func(out io.Wri
 	case ctx.Err() != nil: // no alarm reports that
 		log.Info("interrupted the scheduled "+task+", because the member is stopping or its role has changed", took)
 	}
-	return last, err
+	output := strings.Join(tail, "\n")
+	return cmp.Or(excerpt.Cause(output), excerpt.LastLine(output)), err
 }

@@ -130,11 +130,11 @@ func (s backupScheduler) attempt(ctx context.Context, m *backup.Member) error {
 	return s.take(m)
 }
 
-// take runs the backup program, and logs its output. An error includes the last line.
+// take runs the backup program, and logs its output. An error includes the line with the cause.
 func (p scheduledBackups) take(ctx context.Context, m *backup.Member) error {
-	last, err := p.runLogged(ctx, "backup", func(out io.Writer) error { return take.Run(ctx, m, out, nil) })
-	if err != nil && last != "" {
-		return fmt.Errorf("%w: %s", err, last)
+	said, err := p.runLogged(ctx, "backup", func(out io.Writer) error { return take.Run(ctx, m, out, nil) })
+	if err != nil && said != "" {
+		return fmt.Errorf("%w: %s", err, said)
 	}
 	return err
 }
