@@ -59,6 +59,7 @@ function activity(m, s) {
   const heard = m.silentSince ? `, last heard ${ago(m.silentSince)} ago` : "";
   if (m.former) return `cannot commit${heard}`;
   if (m.stale) return `state unknown${heard}`;
+  if (!m.status.running && s.pause?.stopped) return "stopped";
   if (m.status.state !== m.role && m.status.state !== "standby") return m.status.state;
   if (!m.status.running) return "its server is not running";
   if (m.role === "primary") return kind(m, s) === "primary" ? kinds.primary : "writes are blocked";
