@@ -43,7 +43,7 @@ func (s *ClusterStatus) allAlarms() []Alarm {
 func (s *ClusterStatus) clusterAlarms(l *alarmList) {
 	if s.ByPledges {
 		l.add(AlarmFailSafeActive,
-			"%s continues without its lease (fail-safe mode) while all members confirm it; restore the store and keep all managers running", s.Primary)
+			"%s continues without its lease (fail-safe mode) while all members confirm it", s.Primary)
 	}
 	if s.NotFailSafe != "" {
 		l.add(AlarmNoFailSafe, "fail-safe mode is not possible: %s", s.NotFailSafe)
@@ -153,7 +153,7 @@ func (r *PartnerReport) alarms(l *alarmList) {
 		l.add(AlarmPartnerWritable, "%s at %s was promoted to replace this cluster, and both accept writes, because this one is paused",
 			r.Cluster, r.Status.Address)
 	case r.Status.Writable:
-		l.add(AlarmPartnerWritable, "%s at %s accepts writes, too; stop it, or make it follow this cluster", r.Cluster, r.Status.Address)
+		l.add(AlarmPartnerWritable, "%s at %s accepts writes, too", r.Cluster, r.Status.Address)
 	case r.Status.Lost != 0:
 		l.add(AlarmPartnerUnreachable, "no server of %s has answered since %s, so this cluster would not notice its promotion",
 			r.Cluster, display.Clock(r.Status.Lost)).Since = display.Time(r.Status.Lost)

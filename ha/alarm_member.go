@@ -43,7 +43,7 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 	case m.outvoted(s):
 		l.addMember(AlarmFormerPrimary, m.Name, "former primary; it was replaced and cannot commit")
 	default:
-		l.addMember(AlarmSplitBrain, m.Name, "its server accepts writes although %s is the primary; stop it immediately", s.Primary)
+		l.addMember(AlarmSplitBrain, m.Name, "its server accepts writes although %s is the primary", s.Primary)
 	}
 	if why := m.Status.Health.Unfit; why != "" {
 		l.addMember(AlarmProbeFailed, m.Name, "%s", display.OneLine(why, maxWarningText))

@@ -24,7 +24,7 @@ func (s *ClusterStatus) writeAlarms(l *alarmList) {
 	holder, shadow := s.member(cmp.Or(s.Primary, s.Reign.Holder)), cmp.Or(s.Shadow, &ShadowReport{})
 	switch {
 	case s.Term == 0 && shadow.Split != "":
-		l.add(AlarmSplitBrain, "split brain: %s and %s both accept writes; stop one of them immediately", shadow.Primary, shadow.Split)
+		l.add(AlarmSplitBrain, "split brain: %s and %s both accept writes", shadow.Primary, shadow.Split)
 	case s.Term == 0 && shadow.Primary != "", s.Source != nil:
 	case s.NeedsApproval:
 		l.add(AlarmApprovalNeeded, "%s: the failover from %s waits for approval",
@@ -311,11 +311,11 @@ func serverCause(running, restarting, unresponsive bool, problem string) string 
 	case restarting:
 		return "its server is being restarted on request"
 	case !running && problem != "":
-		return "its server is not running (" + display.OneLine(problem, 200) + "); check the server's log"
+		return "its server is not running (" + display.OneLine(problem, 200) + ")"
 	case !running:
-		return "its server is not running; check the server's log"
+		return "its server is not running"
 	case problem == "", unresponsive:
-		return "its server does not answer (it is starting, recovering or hung); check the server's log"
+		return "its server does not answer (it is starting, recovering or hung)"
 	}
 	return display.Problem(problem, 300)
 }

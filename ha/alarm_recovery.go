@@ -99,8 +99,7 @@ func otherDatabaseText(own, named string) string {
 }
 
 // cannotCreateText describes a member without data that may not create the cluster's database.
-const cannotCreateText = "the cluster has no database, and this member does not create one, because a backup may exist. Start a member that has the data, " +
-	"or add setup.restore to the member file and restart the member. For a new, empty database, set setup.create instead, and use an empty WAL archive"
+const cannotCreateText = "the cluster has no database, and this member does not create one, because a backup may exist"
 
 // lostWALText returns the message that tells operators about a member's missing WAL.
 func lostWALText(had LSN) string {

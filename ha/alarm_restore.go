@@ -24,7 +24,7 @@ func (c *Cluster) awaitsRestore() bool {
 }
 
 // notJoinedText describes a cluster for which [Cluster.awaitsFormerMembers] is true.
-const notJoinedText = "the members that gausskit restore has left out have not returned"
+const notJoinedText = "the members that the restore has left out have not returned"
 
 // awaitsFormerMembers reports whether the records lack a member because a restore has continued without it.
 func (c *Cluster) awaitsFormerMembers() bool {

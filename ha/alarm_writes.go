@@ -263,13 +263,13 @@ func (cm *commitMonitor) blockedCause() string {
 	tooFew := streamingStandbys(o) < o.Sync.K
 	switch {
 	case !v.ObsKnown:
-		return "the state of its server cannot be read; check its host"
+		return "the state of its server cannot be read"
 	case !o.Writable && cm.c.Pause.Upgrade:
 		return upgradeStopsServer
 	case !o.Writable:
 		return serverCause(o.Running, cm.jobStatus.restarting(), o.Unresponsive && cm.problem == "", cmp.Or(cm.problem, o.Problem))
 	case o.Closed:
-		return "its server admits no new connections; check its host and the server's log"
+		return "its server admits no new connections"
 	case o.WritesRefused != "":
 		return o.WritesRefused
 	case v.Health.Unwritable != "":
@@ -279,7 +279,7 @@ func (cm *commitMonitor) blockedCause() string {
 	case tooFew:
 		return cm.missingStandbys()
 	case cm.UnconfirmedSince == 0 || v.ObsBegan.Sub(cm.UnconfirmedSince) < blockedAfter:
-		return "commits wait for a synchronous standby to apply them (synchronous_commit = remote_apply); check the standbys for paused or delayed replay"
+		return "commits wait for a synchronous standby to apply them (synchronous_commit = remote_apply), and its replay is paused, delayed or slow"
 	}
 	var stalled []MemberID
 	for _, name := range o.Sync.Members {

@@ -252,5 +252,5 @@ func (ss *session) duplicateAlarm() string {
 		return ""
 	}
 	return fmt.Sprintf("a second manager uses this name: the member is at %s, and the other at %s. "+
-		"Stop or rename one of them, or the other takes the member's place when it goes down", s.Address, me.Duplicate)
+		"The other takes the member's place when it goes down", s.Address, me.Duplicate)
 }

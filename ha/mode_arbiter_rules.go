@@ -134,12 +134,12 @@ func (a Arbitration) handOverSteps(from, to MemberID) []string {
 	}
 }
 
-const noFailover = "the database elects its leader itself; if the majority is lost, use Admin.SetRunMode"
+const noFailover = "the database elects its leader itself"
 
 // noLeader returns why a database that chooses its own primary accepts no switchover while it has no primary.
 func (a Arbitration) noLeader() string {
 	if a == ArbitrationStorage {
 		return "there is no primary to switch over from; request a failover"
 	}
-	return "the group has no leader; if its majority is lost, use Admin.SetRunMode"
+	return "the group has no leader"
 }

@@ -63,8 +63,8 @@ func TestStopAndStartPlans(t *testing.T) {
 		}, ha.OrderStop, "m3 is an older release"},
 		{"start", stopped, ha.OrderStart, ""},
 		{"start a running cluster", func(*ha.Cluster) {}, ha.OrderStart, ""},
-		{"resume a stopped cluster", stopped, ha.OrderResume, "run gausskit start"},
-		{"fail over a stopped cluster", stopped, ha.OrderFailover, "run gausskit start"},
+		{"resume a stopped cluster", stopped, ha.OrderResume, "the cluster is stopped"},
+		{"fail over a stopped cluster", stopped, ha.OrderFailover, "the cluster is stopped"},
 	} {
 		records := idlePrimary().View.Cluster
 		for i := range records.Members {

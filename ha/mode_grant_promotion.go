@@ -104,7 +104,7 @@ func (pr *promotion) makeWritable(sync SyncSet) {
 	case !o.Running && (pr.keepsTimeline() || pr.timelineCreated()) && o.Role == RolePrimary:
 		pr.engine.start(Action{Mode: StartPrimary, Term: pr.lock.term, Sync: sync, Limit: pr.set.PromoteLimit})
 	case !o.Running && pr.attempts >= promotionTries, o.Answers && pr.timelineCreated():
-		pr.fail(cause.PromotionCrashes, "its server exited during every promotion attempt; check the server's log")
+		pr.fail(cause.PromotionCrashes, "its server exited during every promotion attempt")
 	case !o.Running:
 		pr.engine.start(Action{Mode: StartStandby, Limit: pr.set.PromoteLimit})
 	case o.Answers && o.Recovering && *pr.wal.Reached != (Reached{}) && pr.engine.serverTouched:

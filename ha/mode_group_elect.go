@@ -195,7 +195,7 @@ func (d groupArbiter) dutyGroupStarting() {
 	}
 	switch {
 	case d.in.Self.Shadow:
-		d.setProblem(cause.NoDCFShadow, "shadow mode does not support clusters whose database elects its leader; remove Shadow from the configuration")
+		d.setProblem(cause.NoDCFShadow, "shadow mode does not support clusters whose database elects its leader")
 	case !d.in.Self.CanElect:
 		d.setProblem(cause.NoDCFEngine, "the cluster's settings have Arbitration dcf, which this member's engine does not support")
 	case d.c.Identity.SystemID == "" && d.canFound():
@@ -388,7 +388,7 @@ func (d groupArbiter) dutyLeading() {
 	}
 	if d.in.View.Obs.Group.Mode == RunMinority {
 		d.groupProblem(cause.UnrequestedMinority,
-			"runs in minority mode without a request; make sure that no other server does, then set normal mode (gs_ctl setrunmode)")
+			"runs in minority mode without a request")
 	}
 	d.cancelMinorityForMajority()
 	d.rebuildRest()

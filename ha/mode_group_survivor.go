@@ -24,7 +24,7 @@ func (d groupArbiter) dutyMinority() {
 		return
 	}
 	if d.server.otherDatabase() {
-		d.groupProblem(cause.SurvivorChanged, "was chosen to run in minority mode, but now holds a different database; choose another survivor")
+		d.groupProblem(cause.SurvivorChanged, "was chosen to run in minority mode, but now holds a different database")
 		return
 	}
 	if !o.Running {
@@ -137,7 +137,7 @@ func (d groupArbiter) continueMinority(r *Minority, majority bool) {
 			d.commitMinority(r, &Answer{ID: r.ID, Code: AnswerDone, Term: d.c.Reign.Term, Primary: d.in.Self.Name})
 		}
 	case majority:
-		d.groupProblem(cause.LeaderRemains, "the group has a leader although all other servers were declared stopped; find the one that is still running")
+		d.groupProblem(cause.LeaderRemains, "the group has a leader although all other servers were declared stopped")
 	default:
 		d.setMode(RunMinority, r.Votes)
 	}
@@ -285,7 +285,7 @@ func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 		switch {
 		case !d.mayCopyOver(&r, m):
 			d.groupProblem(cause.UncopiedData,
-				string(m.Name)+" has data of this database that was not copied from the leader; if that data is not needed, empty its data directory to start the copy")
+				string(m.Name)+" has data of this database that was not copied from the leader")
 		case r.Step < MinorityDone && len(missing) > 0:
 			d.groupProblem(cause.NotStopped, "these servers are not known to be stopped: "+display.Names(missing))
 		default:

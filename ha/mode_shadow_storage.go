@@ -66,7 +66,7 @@ func (d grantArbiter) adoptSharing() {
 func (d shadowArbiter) addStorageStatus(st *MemberStatus) {
 	st.Storage.CannotFence = st.Storage.CannotFence && d.in.Self.Fence == FenceNone
 	if d.c.IdentityRev != 0 {
-		st.addProblem(cause.NoStorageShadow, "shadow mode cannot observe shared storage that gausskit manages; remove Shadow from the configuration")
+		st.addProblem(cause.NoStorageShadow, "shadow mode cannot observe shared storage that gausskit manages")
 	}
 }
 

@@ -120,7 +120,7 @@ func (d grantArbiter) takeOverObstacle() string {
 func (wr *warner) checkOtherManager() {
 	text := ""
 	if tool := wr.in.View.Obs.OtherManager; tool != "" && wr.state != StateShadow && wr.session.recordsLoaded && !wr.c.Shadowed() {
-		text = tool + " is connected to this server, and can stop or promote it; pause that tool, then stop it and disable its automatic start"
+		text = tool + " is connected to this server, and can stop or promote it"
 	}
 	wr.warn(AlarmOtherManager, text)
 }

@@ -263,7 +263,7 @@ func (d storageArbiter) dutyStorageStarting() {
 		d.createDatabase()
 	case awaitsRestore:
 	case o.Data != DataPresent:
-		d.setProblem(cause.NoSharedDatabase, "the data directory contains no database instance; create it first")
+		d.setProblem(cause.NoSharedDatabase, "the data directory contains no database instance")
 	case o.Storage == nil:
 		d.setProblem(cause.NoSharedDatabase, "its database is not on shared storage")
 	case d.c.Identity.SystemID == "" && d.in.Self.Source != nil && d.c.Reign.Term == 0:

@@ -58,7 +58,7 @@ func (d storageArbiter) dutyJoining() {
 	case d.isStandbyCluster() && !d.in.Self.CanFollow:
 		d.setProblem(cause.CannotFollow, "the cluster follows another one, and this member's engine cannot start its server in standby cluster mode")
 	case d.followsByOther():
-		d.setProblem(cause.StorageNotTaken, "another tool has made the storage follow another cluster: promote it with that tool, or forget this cluster and start its managers as a standby cluster")
+		d.setProblem(cause.StorageNotTaken, "another tool has made the storage follow another cluster")
 		if x != nil && d.givesUp() {
 			d.deregister() // a server that has kept running shows that no tool was at work; see madeMainStandby
 		}

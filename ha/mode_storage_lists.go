@@ -102,12 +102,12 @@ func (d storageArbiter) foundLists() []dcs.Op {
 func (d storageArbiter) register(status ResourceStatus) {
 	at := d.in.View.Obs.Storage
 	if at == nil || at.Instance < 0 || at.Instance >= MaxInstances {
-		d.setProblem(cause.InstanceUnknown, "its instance number on the shared storage is unknown: check INST_ID in dss_inst.ini")
+		d.setProblem(cause.InstanceUnknown, "its instance number on the shared storage is unknown")
 		return
 	}
 	me, n := d.in.Self.Name, uint32(at.Instance)
 	if x := d.c.DMS.Instance(n + DMSOffset); x != nil && x.Name != me {
-		d.setProblem(cause.InstanceInUse, fmt.Sprintf("its instance number %d is already used by %s: give each host its own INST_ID", n, x.Name))
+		d.setProblem(cause.InstanceInUse, fmt.Sprintf("its instance number %d is already used by %s", n, x.Name))
 		return
 	}
 	l := d.lists()

@@ -340,7 +340,7 @@ func (d storageArbiter) againstFounding() string {
 	case !d.in.Self.CanFollow || !d.in.View.Obs.Storage.Dual:
 		return "this member's engine cannot start its server in standby cluster mode, or the server is not configured for that mode"
 	case d.in.View.Obs.SystemID != d.remote.source.Far.SystemID:
-		return "the storage holds a different database than " + d.in.Self.Source.Cluster + ": copy it from that cluster first"
+		return "the storage holds a different database than " + d.in.Self.Source.Cluster
 	case len(d.c.DMS.Instances) > 0, len(d.c.DSS.Instances) > 0:
 		return "another member has already registered on the storage"
 	}

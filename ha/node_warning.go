@@ -10,10 +10,14 @@ package ha
 //
 // Warn never blocks, and repeating a call has no effect, so a periodic check can call it
 // with each result. The code may be one of your own, such as "backup-overdue".
-func (n *Node) Warn(code AlarmCode, text string) {
+func (n *Node) Warn(code AlarmCode, text string) { n.PutWarning(Warning{Code: code, Text: text}) }
+
+// PutWarning is like [Node.Warn], and also takes the other fields of a warning. Use it for the result of an
+// engine's Rehearse method, whose ProblemCode selects the remedy.
+func (n *Node) PutWarning(w Warning) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if next := n.mu.warnings.With(code, text); next != n.mu.warnings {
+	if next := n.mu.warnings.Put(w); next != n.mu.warnings {
 		n.mu.warnings = next
 		n.signalReport()
 	}

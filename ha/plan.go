@@ -232,13 +232,12 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 		return
 	}
 	if furthest := c.furthestAfterLostWAL(); furthest != "" && !q.Force && !c.recovering() {
-		p.refuse("too many members have lost WAL to show that a failover loses no writes. %s has the most WAL: "+
-			`make sure that it is running, and run "gausskit failover --force %[1]s"`, furthest)
+		p.refuse("too many members have lost WAL to show that a failover loses no writes. %s has the most WAL, and only force promotes it", furthest)
 		return
 	}
 	obstacle := c.failoverObstacle()
 	if obstacle != "" && !q.Force {
-		p.refuse(`%s. Start the missing members, or accept the loss with "gausskit failover --force %s"`, obstacle, target)
+		p.refuse("%s; only force promotes %s now", obstacle, target)
 		return
 	}
 	election := p.planElection(c, policy)

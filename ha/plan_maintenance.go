@@ -29,7 +29,7 @@ func (p *Plan) planPause(c *Cluster) {
 	case p.Order.Reason == "":
 		p.Refused, p.Code = "a pause needs a reason", RefusalNoReason
 	case c.Pause.Upgrade:
-		p.Refused = "a major upgrade has paused the cluster; wait for it, or run gausskit upgrade --undo"
+		p.Refused = "a major upgrade has paused the cluster"
 	case c.Paused() && !p.Order.Force:
 		p.refuse("already paused by %s: %s", c.Pause.By, c.Pause.Reason)
 	case c.Paused():
@@ -153,7 +153,7 @@ func (p *Plan) planRemove(c *Cluster) {
 		p.Refused = string(m.Name) + " holds the leader lock until its lease expires"
 		return
 	case c.MinorityRev != 0 && c.Minority.Survivor == m.Name && c.Minority.alone():
-		p.Refused = string(m.Name) + " runs in minority mode; choose another survivor by force first (SetRunMode)"
+		p.Refused = string(m.Name) + " runs in minority mode, and no other survivor has been chosen"
 		return
 	}
 	p.Steps = []string{fmt.Sprintf("delete the status and the downtime of %s; if its manager is started again, it rejoins as an ordinary member", m.Name)}

@@ -86,7 +86,7 @@ func (p *Plan) planReinit(c *Cluster, m *Member, primary bool) {
 // noteOwnCommits states the risk of giving up a member that may have commits that the primary lacks.
 func (p *Plan) noteOwnCommits(m *Member) {
 	if m.Status.holdsRejoin() {
-		p.risk("%s has raised rejoin-held, so it may have the only copy of acknowledged commits; export them first, as gausskit explain rejoin-held describes", m.Name)
+		p.risk("%s has raised rejoin-held, so it may have the only copy of acknowledged commits; export them first", m.Name)
 	}
 }
 

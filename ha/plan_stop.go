@@ -44,7 +44,7 @@ func stopObstacle(c *Cluster) string {
 	case c.Reign.Term == 0:
 		return "the cluster has had no primary yet; stop its managers instead"
 	case c.Pause.Upgrade:
-		return "a major upgrade is in progress; wait for it, or run gausskit upgrade --undo"
+		return "a major upgrade is in progress"
 	case c.RequestRev != 0:
 		return fmt.Sprintf("a %s requested by %s is in progress", c.Request.Kind, c.Request.By)
 	case c.GrantRev != 0 && !c.Reign.Promoted && c.FollowingRev == 0:
@@ -87,7 +87,7 @@ func (p *Plan) planStart(c *Cluster) {
 		primary := c.Member(c.Grant.Holder)
 		serves := primary != nil && primary.Alive() && (primary.Status.Writable || primary.runsAsMainStandby())
 		if c.Paused() && !serves {
-			p.refuse("the cluster is not stopped, but paused by %s: %s; run gausskit resume", c.Pause.By, c.Pause.Reason)
+			p.refuse("the cluster is not stopped, but paused by %s: %s", c.Pause.By, c.Pause.Reason)
 		}
 		p.step("the cluster is not stopped; wait until it accepts writes")
 		return
@@ -114,19 +114,14 @@ func keepsPause(c *Cluster) bool {
 	return c.Paused() && c.Pause.Until == 0
 }
 
-// stopAdvice says what ends the stop of a cluster.
-func (p *Pause) stopAdvice() string {
-	if p.Restore {
-		return "wait for the restore (gausskit restore --status)"
-	}
-	return "run gausskit start"
-}
-
 // planWhileStopped refuses the requests that need a running server or would end the stop.
 func (p *Plan) planWhileStopped(c *Cluster) {
 	allowed := oneOf(p.Order.Kind, OrderStop, OrderStart, OrderConfig, OrderCancel, OrderRemove, OrderDowntime, OrderEndDowntime, OrderForget, OrderPartner)
 	if c.Pause.Stopped && !allowed {
-		p.Refused = "the cluster is stopped; " + c.Pause.stopAdvice() + " first"
+		p.Refused = "the cluster is stopped"
+		if c.Pause.Restore {
+			p.Refused += " for a restore"
+		}
 		p.Code = ""
 		p.Ineligible = ""
 		p.Verdicts = nil

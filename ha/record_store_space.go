@@ -28,13 +28,12 @@ func spaceWarnings(s dcs.Space) Warnings {
 	case s.Full:
 		return warningsOf([]Warning{{
 			Code: AlarmStoreFull,
-			Text: "etcd is full" + usage + " and rejects writes: no failover or switchover is possible, and member status is out of date; " +
-				"run etcdctl compact, etcdctl defrag and etcdctl alarm disarm",
+			Text: "etcd is full" + usage + " and rejects writes: no failover or switchover is possible, and member status is out of date",
 		}})
 	case s.NearlyFull():
 		return warningsOf([]Warning{{
 			Code: AlarmStoreNearlyFull,
-			Text: "etcd is nearly full" + usage + ": once it is full, no failover is possible; run etcdctl compact and etcdctl defrag",
+			Text: "etcd is nearly full" + usage + ": once it is full, no failover is possible",
 		}})
 	}
 	return Warnings{}

@@ -3,6 +3,8 @@
 
 package ha
 
+import "github.com/gausskit/gausskit/internal/message/cause"
+
 // turnArchivingOn offers the restart that a cluster needs after it has got a backup repository.
 func (v *adviser) turnArchivingOn() {
 	if primary := v.s.member(v.s.Primary); primary != nil && primary.Status.PendingRestart {
@@ -17,4 +19,27 @@ func (v *adviser) closeInheritedGap() {
 		v.offerOn(terms{requires: "the alarm names a gap that a former primary has left"},
 			step(RemedyStart, name, "Start %s with its data, so that it can archive the WAL that it has.", name))
 	}
+}
+
+// unusableBackup advises on a failed verification. Only one that succeeds ends the alarm.
+func (v *adviser) unusableBackup() {
+	verify, backup := runOn("", "backup", "verify"), v.onPrimary("backup")
+	if v.s.Backups.RecoveryPoint != (RecoveryPoint{}) { // the flag needs a backup repository
+		backup = v.onPrimary("backup", "--full")
+	}
+	v.offer(step(RemedyRepair, "", "Read backup-verify.log, in the run directory of the host that ran the verification."))
+	v.offerOn(terms{requires: "the cause lies outside the backup"}, step(RemedyRepair, "", "Fix it."), verify)
+	v.offerOn(terms{requires: "the backup is damaged"},
+		step(RemedyRepair, v.s.Primary, "After a wrong page checksum, first repair the primary's data."), backup, verify)
+}
+
+// leaveForeignTimeline advises on a timeline in the archive. If it has the primary's number, the cluster's own WAL has the same names.
+func (v *adviser) leaveForeignTimeline() {
+	t := terms{requires: "that copy no longer archives"}
+	if v.alarm.ProblemCode != cause.LaterTimeline {
+		v.offerOn(t, v.switchover(), step(RemedyRepair, "", "Take a new backup, and remove no files from the archive."))
+		return
+	}
+	v.offerOn(t, v.switchover())
+	v.offerOn(t, step(RemedyRepair, "", "Remove the history files that the alarm names from the archive, and the segments whose names begin with the same eight digits."))
 }

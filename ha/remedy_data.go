@@ -6,6 +6,7 @@ package ha
 import (
 	"fmt"
 
+	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/message/readiness"
 )
@@ -19,7 +20,8 @@ func (v *adviser) data() {
 	case AlarmDataDamaged:
 		v.damagedData(name)
 	case AlarmDataUnchecked:
-		v.offer(step(RemedyRepair, name, "Fix the cause that the alarm names. The manager of %s tries again within five minutes.", name))
+		v.offer(step(RemedyRepair, name, "Fix the cause that the alarm names, such as an extension that is not installed on %s. "+
+			"The manager tries again within five minutes.", name))
 	case AlarmFilesMissing:
 		v.offer(step(RemedyRepair, name, "Mount the missing volume of the tablespace or the WAL on %s.", name))
 		lost := terms{requires: fmt.Sprintf("the files of %s are lost or outdated", name)}
@@ -29,12 +31,17 @@ func (v *adviser) data() {
 		}
 		v.offerReinit(name, lost)
 	case AlarmDatabaseReplaced:
-		v.offerOn(terms{requires: fmt.Sprintf("you want to keep the database of %s", name)},
-			runOn("", "explain", string(AlarmDatabaseReplaced)))
+		v.keepReplacedDatabase()
 		v.offerReinit(name, terms{
 			requires: "you want to keep the primary's database",
 			loses:    fmt.Sprintf("the rows that only %s has, once you delete the files that it sets aside", name),
 		})
+	case AlarmNoDatabase:
+		v.offer(step(RemedyStart, "", "Start a member that has the data."))
+		v.offerOn(terms{requires: "no member has the data", loses: "the commits that no backup has"},
+			step(RemedyRepair, name, "Add setup.restore to the member file of %s, and restart its manager.", name))
+		v.offerOn(terms{requires: "you want a new, empty database", loses: "the former database, if its archive or its place for backups is used again"},
+			step(RemedyRepair, name, "Set setup.create in the member file of %s, and restart its manager.", name))
 	case AlarmChecksumsDiffer:
 		v.offer(step(RemedyRepair, name, "Find the members without checksums with SHOW data_checksums."))
 		v.offerReinit(name, terms{requires: fmt.Sprintf("the primary has checksums, and %s has none", name)})
@@ -45,6 +52,30 @@ func (v *adviser) data() {
 	default:
 		v.backups()
 	}
+}
+
+// keepReplacedDatabase offers to create the cluster's records again, for the database that they have excluded.
+func (v *adviser) keepReplacedDatabase() {
+	keepers := v.c.namesOf(func(m *Member) bool { return m.Status.warns(AlarmDatabaseReplaced) })
+	if len(keepers) == 0 {
+		return
+	}
+	steps := []RemedyStep{step(RemedyRepair, "", "Stop all managers.")}
+	embedded := v.c.has(func(m *Member) bool { return m.Status.EmbeddedStore })
+	for i := range v.c.Members {
+		if m := &v.c.Members[i]; m.Status.SystemID == v.c.Identity.SystemID {
+			steps = append(steps, runOn(m.Name, "set-aside"))
+		}
+	}
+	if embedded {
+		steps = append(steps, step(RemedyRepair, "", "On the other hosts, move the store directory elsewhere."))
+	} else {
+		steps = append(steps, runOn(keepers[0], "forget", v.s.Cluster))
+	}
+	v.offerOn(terms{
+		requires: fmt.Sprintf("you want to keep the database of %s", display.Names(keepers)),
+		loses:    "the rows of the present primary, once you delete the files that it sets aside",
+	}, append(steps, step(RemedyStart, "", "Start the managers, those with that database first."))...)
 }
 
 // heldRejoin advises on a member that keeps data which the primary may lack.
@@ -116,8 +147,7 @@ func (v *adviser) backups() {
 		v.offer(step(RemedyRepair, name, "Read the error of archive_command in the server's log on %s, and repair the archive. Never delete WAL files by hand.", name))
 		v.offerOn(terms{requires: "the archive has a gap that cannot be filled"}, v.onPrimary("backup"))
 	case AlarmBackupUnusable:
-		v.offer(step(RemedyRepair, "", "Fix the cause that backup-verify.log names, in the run directory of the host that ran the verification. "+
-			"After a wrong page checksum, repair the primary's data, and take a new backup."), runOn("", "backup", "verify"))
+		v.unusableBackup()
 	case "backup-failed":
 		v.turnArchivingOn()
 		v.offer(step(RemedyRepair, name, "Correct the repository, its credentials or backup.run. The manager's log on %s has the tool's output.", name))
@@ -148,7 +178,7 @@ func (v *adviser) backups() {
 		v.offerOn(terms{requires: "its host is lost"}, step(RemedyRepair, "", "Add another member."))
 	case AlarmForeignTimeline:
 		v.offer(step(RemedyRepair, "", "Stop the restored copy, or restart it with archive_mode = off."))
-		v.offerOn(terms{requires: "that copy no longer archives"}, v.switchover())
+		v.leaveForeignTimeline()
 	default:
 		v.sites()
 	}

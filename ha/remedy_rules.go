@@ -61,7 +61,13 @@ func (v *adviser) advise() {
 		v.offer(step(RemedyRepair, "", "Fix the cause that the alarm names. Each manager needs an HTTP address that the others reach, and a current release. "+
 			"After an invalid signature, give all members the same replication.password, and reload their managers."))
 	case AlarmNoNewConnections:
-		v.failingPrimary(name)
+		v.closedServer(name)
+	case AlarmFailSafeActive:
+		v.offer(step(RemedyConnect, v.s.Primary, "Check that %s reaches the store.", v.s.Primary),
+			step(RemedyRepair, "", "Restore the store if it is down. Do not stop or restart any manager until then."))
+	case AlarmNoCluster:
+		v.offer(step(RemedyStart, "", "Check the cluster name and the store's prefix and address, or start the first manager. "+
+			"gausskit list --all shows the existing clusters."))
 	case AlarmMemberProblem:
 		v.memberProblem()
 	case AlarmServerDown:
@@ -71,10 +77,19 @@ func (v *adviser) advise() {
 		v.reviveAll() // a cascade standby needs another standby
 		v.wakeManager()
 	case AlarmCrashLoop:
-		v.offer(step(RemedyRepair, name, "Fix the cause that the error names. A changed parameter ends the wait, and applies at the next start of %s.", name))
+		v.offer(step(RemedyRepair, name, "Fix the cause that the alarm or the server's log names. "+
+			"A changed parameter ends the wait, and applies at the next start of %s.", name))
+		v.offerNewData(name)
 	case readiness.RejoinBlocked:
-		v.fromManual(readiness.RejoinBlocked)
-		v.offerOn(terms{requires: "the alarm says that the server needs a restart"}, v.restart(name))
+		v.blockedRejoin(name)
+	case "durability-lowered":
+		v.loweredDurability(name)
+	case AlarmSlotsAtRisk:
+		v.fromManual(string(AlarmSlotsAtRisk))
+		v.offerAcceptance("the server cannot copy slots, and you can set the subscribers up again after a failover")
+	case readiness.UntestedVersion:
+		v.offer(step(RemedyRepair, "", "Upgrade gausskit."))
+		v.offerAcceptance("you have tested a failover and a restore")
 	case AlarmCertificateExpiring, AlarmCertificateExpired:
 		v.renewCertificate()
 	case AlarmUnconfirmedCommits:
@@ -87,7 +102,8 @@ func (v *adviser) advise() {
 	case AlarmWALRetention, AlarmSlotRetention:
 		v.retainedWAL()
 	case readiness.CatalogMismatch:
-		v.offer(runOn("", "upgrade"))
+		v.offerOn(terms{requires: "gs_upgradectl has upgraded the catalogs"}, step(RemedyRepair, name, "Delete the file that the alarm names on %s.", name))
+		v.offerOn(terms{requires: "only the programs were replaced"}, runOn("", "upgrade"))
 	case readiness.UpgradeUnfinished:
 		v.offer(runOn("", "upgrade", "--status"))
 	default:
@@ -148,6 +164,13 @@ func (v *adviser) memberProblem() {
 		v.inspect(name)
 		v.reconnect(name)
 		v.offerNewData(name)
+	case cause.NeedsBuild, cause.ActionFailed, cause.ServerUnfit, cause.Unresponsive, cause.Other:
+		v.otherProblem()
+		if m := v.s.member(name); m != nil && (code == cause.NeedsBuild || !m.Status.Running) {
+			v.offerNewData(name)
+		}
+	case cause.Converting:
+		v.awaitUpgrade()
 	case cause.RestoreLacksCommits:
 		v.offerOn(terms{requires: "you want to keep those commits"},
 			step(RemedyRepair, "", "Stop all managers, and run the next step on every host."), runOn(name, "set-aside", "--undo"))
@@ -179,14 +202,68 @@ func (v *adviser) otherProblem() {
 	}
 }
 
-// offerNewData offers a copy to a member whose rewind or copy keeps failing. That skips the checks and the pauses of a rejoin.
+// offerNewData offers a copy to a standby that fails to start, to follow or to rejoin. That skips the checks and the pauses
+// of a rejoin. The text does not depend on the member's state, which changes with each attempt.
 func (v *adviser) offerNewData(name MemberID) {
-	if m := v.s.member(name); m != nil && m.Status.getsData() && v.s.Writable && !v.s.primaryStale() {
-		v.offerReinit(name, terms{
-			requires: "you cannot wait for the next attempt, or the same check keeps failing",
-			loses:    fmt.Sprintf("the commits that only %s has", name),
-		})
+	m := v.s.member(name)
+	if m == nil || m.Status.State == StateFenced || !v.s.Writable || v.s.primaryStale() {
+		return
 	}
+	works := m.Status.Streaming && v.alarm.Code != AlarmCrashLoop
+	if works || (v.explained && !m.Status.getsData()) { // a copy does not help against a full disk, for example
+		return
+	}
+	t := terms{requires: fmt.Sprintf("%s keeps failing to start or to rejoin with its present data", name), loses: fmt.Sprintf("the commits that only %s has", name)}
+	if counted(v.c.Rules, name) && !spared(v.c, name) {
+		t.loses += fmt.Sprintf(", and all that it has confirmed if %s fails during the copy", v.s.Primary)
+	}
+	v.offerReinit(name, t)
+}
+
+// closedServer advises on a server that admits no new connections.
+func (v *adviser) closedServer(name MemberID) {
+	v.offer(step(RemedyRepair, name, "On %s, end any session that has locked a shared catalog, and check the server's log and the limits on processes and memory.", name))
+	if name == v.s.Primary {
+		v.failingPrimary(name)
+		return
+	}
+	v.wakeManager()
+	v.offer(v.restart(name))
+}
+
+// blockedRejoin advises on a member that has failed its rehearsal of a rejoin.
+func (v *adviser) blockedRejoin(name MemberID) {
+	switch v.alarm.ProblemCode {
+	case cause.NeedsRestart:
+		v.offer(v.restart(name))
+		if name == v.s.Primary && len(v.found) == 0 { // a database that elects its leader restarts only the others
+			v.offer(v.switchover())
+		}
+		if len(v.found) == 0 {
+			v.offer(step(RemedyWait, name, "Wait until the cluster can restart the server of %s.", name))
+		}
+	case cause.CatalogVersion:
+		v.offer(step(RemedyRepair, name, "On %s, set server.programs to the release with which the database last ran, "+
+			"name any newer one in server.upgradePrograms, and restart the manager.", name))
+		v.offerOn(terms{requires: "gs_upgradectl has upgraded the catalogs, and the alarm names a file"},
+			step(RemedyRepair, name, "Stop the manager of %s and its server, and delete that file.", name), step(RemedyStart, name, "Start the manager."))
+	default:
+		v.fromManual(readiness.RejoinBlocked)
+	}
+}
+
+// loweredDurability advises on a cluster that has lost its durability with its records.
+func (v *adviser) loweredDurability(name MemberID) {
+	files := step(RemedyRepair, "", "Put the former durability into the settings of every member file.")
+	if k, quorum := cause.ParseFormerDurability(v.alarm.ProblemCode); k > 0 {
+		next := v.c.Settings.Durability
+		next.K, next.Quorum = k, quorum
+		v.offer(v.configure(func(s *Settings) { s.Durability = next }, fmt.Sprint("durability.k=", k), fmt.Sprint("durability.quorum=", quorum)), files)
+	}
+	if len(v.found) == 0 {
+		v.offer(step(RemedyRepair, "", "Return the cluster's settings to the former durability, once it has enough standbys."), files)
+	}
+	v.offerOn(terms{requires: "the lower durability is intended"}, step(RemedyRepair, name, "Delete the file that the alarm names on %s.", name))
 }
 
 // wakeManager offers to end a pause, during which a manager neither starts nor rejoins its server.
@@ -205,6 +282,9 @@ func (v *adviser) serverDown() {
 	}
 	v.wakeManager()
 	v.inspect(m.Name)
+	if !v.c.Paused() {
+		v.offerNewData(m.Name)
+	}
 }
 
 // noCandidate advises on a primary that no member could replace.

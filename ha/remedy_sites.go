@@ -23,6 +23,7 @@ func (v *adviser) sites() {
 	case AlarmNoSource:
 		v.offer(runOn("", "sdr", "query"))
 		v.offerPromotion()
+		v.followSite(v.s.Source.Cluster)
 	case AlarmSuperseded:
 		v.superseded()
 	case AlarmPartnerWritable:

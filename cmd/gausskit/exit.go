@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/message/remedy"
 	"github.com/gausskit/gausskit/internal/message/storeadvice"
 )
 
@@ -90,6 +91,9 @@ func (p *program) printError(cmd *cobra.Command, err error) {
 	if errors.As(err, &refused) {
 		p.explainRefusal(refused)
 	}
+	if advised, ok := errors.AsType[*advisedRefusal](err); ok {
+		p.writeRefusalAdvice(&advised.status)
+	}
 	if _, down := errors.AsType[monitorDown](err); down {
 		fmt.Fprintln(p.errOut, monitorAdvice)
 		return
@@ -118,7 +122,7 @@ func (p *program) storeAdvice(err error) string {
 		return "gausskit store status shows the nodes of the embedded store."
 	}
 	if errors.Is(err, dcs.ErrFull) {
-		return "etcd is full and rejects writes. Run etcdctl compact, etcdctl defrag and etcdctl alarm disarm; gausskit explain store-full has the details."
+		return "etcd is full and rejects writes. " + remedy.ForCode(string(ha.AlarmStoreFull))[0].Sentences("")
 	}
 	if errors.Is(err, dcs.ErrDenied) {
 		keys := strings.TrimSuffix(p.etcd.Prefix, "/") + "/" + p.etcd.Scope

@@ -138,7 +138,7 @@ func (p *program) withStore(ctx context.Context, ask func(context.Context, dcs.S
 	if err != nil {
 		return err
 	}
-	return errors.Join(ask(ctx, store), store.Close())
+	return errors.Join(p.withAdvice(ctx, store, ask(ctx, store)), store.Close())
 }
 
 // admin returns the Admin of the selected cluster.

@@ -279,9 +279,11 @@ func (p *program) report(plan *ha.Plan, answer ha.Answer, err error) error {
 	return err
 }
 
+var errNotConfirmed = errors.New("not confirmed, so nothing was changed")
+
 // notConfirmed returns the error for an operation that the user did not confirm.
 func notConfirmed(why string) error {
-	return &codedError{exitRefused, errors.New("not confirmed, so nothing was changed" + why)}
+	return &codedError{exitRefused, fmt.Errorf("%w%s", errNotConfirmed, why)}
 }
 
 // confirm prompts the user, and returns an error unless the answer is yes.

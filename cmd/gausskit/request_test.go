@@ -37,6 +37,15 @@ func (a answer) wants(t *testing.T, code exitCode, texts ...string) {
 	}
 }
 
+func TestRefusalIsFollowedByTheRemedies(t *testing.T) {
+	l := newLab(t, "m1", "m2", "m3")
+	l.run("stop", "--yes").wants(t, exitDone)
+	l.run("switchover", "--yes").wants(t, exitRefused, "refused: the cluster is stopped\n", "Alarms: cluster-stopped", `run "gausskit start"`)
+	if got := l.run("start"); strings.Contains(got.errOut, "Alarms:") {
+		t.Errorf("an operation that was not confirmed prints remedies, want none:\n%v", got)
+	}
+}
+
 // TestOperationsRequireConfirmation verifies that an operation runs only after its plan is confirmed.
 func TestOperationsRequireConfirmation(t *testing.T) {
 	l := newLab(t, "m1", "m2", "m3")

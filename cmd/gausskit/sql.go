@@ -197,7 +197,7 @@ func (p *clientCommands) sqlCommand() *cobra.Command {
 func (p *program) statusWithPrimary(cmd *cobra.Command) (ha.ClusterStatus, error) {
 	status, err := p.currentStatus(cmd)
 	if err == nil && status.Primary == "" {
-		err = refusedf("cluster %s has no primary; gausskit status shows why", status.Cluster)
+		err = refusedf("cluster %s has no primary", status.Cluster)
 	}
 	return status, err
 }

@@ -145,7 +145,7 @@ func chooseMembers(o *verify.Options, status ha.ClusterStatus, only []string) (a
 	}
 	o.Primary = string(status.Primary)
 	if o.Primary == "" {
-		return nil, &codedError{exitRefused, errors.New("cannot verify: the cluster has no primary; gausskit status shows why")}
+		return nil, &codedError{exitRefused, errors.New("cannot verify: the cluster has no primary")}
 	}
 	if status.Settings.Arbitration == ha.ArbitrationStorage {
 		o.Reader, err = chooseReader(status, only)

@@ -240,8 +240,8 @@ func TestRestoredHostsAreNotElectedInACurrentStore(t *testing.T) {
 		l.Restart(current.name)
 		l.pass(time.Minute)
 		if survivor == "standby" { // no member can vouch for the last writes
-			if why := l.Failover(current.name, false); !strings.Contains(why, "failover --force "+string(current.name)) {
-				l.failf("a failover without force is answered with %q, want a refusal that advises forcing %s", why, current.name)
+			if why := l.Failover(current.name, false); !strings.Contains(why, string(current.name)+" has the most WAL") {
+				l.failf("a failover without force is answered with %q, want a refusal that names %s", why, current.name)
 			}
 			l.do("failover " + string(current.name) + " force")
 			l.pass(time.Minute)

@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // A cluster that is created again, as after gausskit forget, takes its settings from a member file. It does not inherit
@@ -154,9 +155,8 @@ func (w *durabilityWatch) check(ctx context.Context) bool {
 	if former != inFile {
 		w.file.write(former)
 	}
-	w.node.Warn(alarmDurabilityLowered,
-		fmt.Sprintf("the cluster was created again or restored with durability.k %d instead of %d, so a failover can lose more writes; "+
-			"run gausskit edit-config --set durability.k=%[2]d --set durability.quorum=%t, or delete %s to accept this",
-			now.Settings.Durability.K, former.K, former.Quorum, w.file.path))
+	text := fmt.Sprintf("the cluster was created again or restored with durability.k %d instead of %d, so a failover can lose more writes; "+
+		"the former value is recorded in %s", now.Settings.Durability.K, former.K, w.file.path)
+	w.node.PutWarning(ha.Warning{Code: alarmDurabilityLowered, Text: text, ProblemCode: cause.FormerDurability(former.K, former.Quorum)})
 	return false
 }

@@ -96,11 +96,11 @@ func (c *Config) planHandBack(cluster *ha.Cluster, confirmations dcs.Snapshot, m
 	case me == nil || !me.Alive():
 		p.Refused = fmt.Sprintf("the manager of %s is not running; start it first", c.Name)
 	case !cluster.Paused() || cluster.Pause.Until != 0:
-		p.Refused = "the cluster must be paused without a time limit; run gausskit pause"
+		p.Refused = "the cluster must be paused without a time limit"
 	case cluster.Reign.Holder == c.Name && !p.last:
 		p.Refused = fmt.Sprintf("%s is the primary, which is handed back last; first run the command on %s", c.Name, strings.Join(remaining, ", "))
 	case cluster.Reign.Holder != c.Name && !me.Status.Streaming:
-		p.Refused = fmt.Sprintf("%s is not streaming; repair it, or stop it and run gausskit remove %[1]s", c.Name)
+		p.Refused = fmt.Sprintf("%s is not streaming", c.Name)
 	}
 	if p.Refused != "" {
 		return p

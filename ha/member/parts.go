@@ -36,6 +36,7 @@ type localNode interface {
 	Status() ha.LocalStatus
 	Cluster() (ha.ClusterStatus, bool)
 	Warn(code ha.AlarmCode, text string)
+	PutWarning(w ha.Warning)
 	Done() <-chan struct{}
 }
 

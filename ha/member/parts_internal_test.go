@@ -30,6 +30,7 @@ func (*fakeNode) Status() ha.LocalStatus                { return ha.LocalStatus{
 func (*fakeNode) Cluster() (ha.ClusterStatus, bool)     { return ha.ClusterStatus{}, false }
 func (*fakeNode) Done() <-chan struct{}                 { return nil }
 func (n *fakeNode) Warn(code ha.AlarmCode, text string) { n.alarms.Store(code, text) }
+func (n *fakeNode) PutWarning(w ha.Warning)             { n.Warn(w.Code, w.Text) }
 
 // wantAlarm checks that an alarm contains a text, or is not raised if that text is empty.
 func (n *fakeNode) wantAlarm(t *testing.T, code ha.AlarmCode, want string) {

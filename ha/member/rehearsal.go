@@ -34,7 +34,7 @@ const rehearsalTimeout = 30 * time.Second
 type rehearsals struct {
 	peers func() []ha.Upstream
 	try   func([]ha.Upstream) ha.Warnings
-	warn  func(ha.AlarmCode, string)
+	warn  func(ha.Warning)
 }
 
 // failoverTrial is the part that tries the steps of a failover on this member.
@@ -47,7 +47,7 @@ type failoverTrial struct {
 
 func (t failoverTrial) run(ctx context.Context) {
 	try := func(peers []ha.Upstream) ha.Warnings { return t.rehearse(ctx, peers) }
-	rehearsals{peers: t.peers, try: try, warn: t.node.Warn}.run(ctx)
+	rehearsals{peers: t.peers, try: try, warn: t.node.PutWarning}.run(ctx)
 }
 
 // once runs a rehearsal, and raises a warning for as long as it hangs.
@@ -59,9 +59,9 @@ func (r rehearsals) once(peers []ha.Upstream) ha.Warnings {
 		return found
 	case <-time.After(rehearsalTimeout):
 	}
-	r.warn(readiness.RejoinBlocked,
-		"the check of this member's directories, programs and processes hangs; look for an unresponsive disk or network mount on its host")
-	defer r.warn(readiness.RejoinBlocked, "")
+	const hangs = "the check of this member's directories, programs and processes hangs, as with an unresponsive disk or network mount"
+	r.warn(ha.Warning{Code: readiness.RejoinBlocked, Text: hangs})
+	defer r.warn(ha.Warning{Code: readiness.RejoinBlocked})
 	return <-done
 }
 
@@ -80,7 +80,7 @@ func (r rehearsals) run(ctx context.Context) {
 		found := r.once(peers)
 		for _, w := range previous.List() {
 			again, _ := found.Get(w.Code) // an empty text clears the warning
-			r.warn(w.Code, again.Text)
+			r.warn(ha.Warning{Code: w.Code, Text: again.Text, ProblemCode: again.ProblemCode})
 		}
 		previous = found
 		tried = peers

@@ -33,8 +33,8 @@ func TestRehearsalStartsForANewPeerAndReportsAHang(t *testing.T) {
 				}
 				return none
 			},
-			warn: func(code ha.AlarmCode, text string) {
-				events <- fmt.Sprint(time.Since(began), " ", code, ": ", text != "")
+			warn: func(w ha.Warning) {
+				events <- fmt.Sprint(time.Since(began), " ", w.Code, ": ", w.Text != "")
 			},
 		}.run(ctx)
 		var got []string

@@ -90,7 +90,7 @@ func (c *Config) groupWarnings(now time.Time, notice time.Duration) (expiring, e
 	if !c.encryptsGroup() || loaded == nil {
 		return "", ""
 	}
-	const advice = "; DCF reads certificates only when the server starts, so it needs a restart"
+	const advice = "; DCF reads certificates only when the server starts"
 	text := "DCF's certificate on " + loaded.NotAfter.UTC().Format("2006-01-02 15:04 MST") + advice
 	trusted, _ := readPEM(i.trustedFile) // certificates.renew reports an error
 	switch left := loaded.NotAfter.Sub(now); {

@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
+	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
@@ -82,8 +83,8 @@ func (ug *upgrader) recordCatalog(ctx context.Context) (warning string) {
 	if c.First == c.Latest {
 		return ""
 	}
-	return fmt.Sprintf("the catalog version of the programs has changed from %d to %d; if gs_upgradectl has upgraded the catalogs, delete %s; "+
-		"otherwise run gausskit upgrade", c.First, c.Latest, ug.dir.RunPath(gsdata.CatalogMarker))
+	return fmt.Sprintf("the catalog version of the programs has changed from %d to %d, and no upgrade of the catalogs is recorded in %s",
+		c.First, c.Latest, ug.dir.RunPath(gsdata.CatalogMarker))
 }
 
 // checkCatalog returns [ha.ErrWouldNotStart] if the next start would run programs with a catalog version that is new to the database.
@@ -95,8 +96,8 @@ func (ug *upgrader) checkCatalog(ctx context.Context) error {
 	in := ug.programs.pinned(pin)
 	if pin != (gausscatalog.Pin{}) {
 		if has := in.catalog(ctx); has != 0 && has != pin.Programs {
-			return fmt.Errorf("%w safely: it needs catalog version %d, but the programs in %s have %d; correct server.programs, or run gausskit upgrade",
-				ha.ErrWouldNotStart, pin.Programs, in.Home, has)
+			return cause.With(cause.CatalogVersion,
+				fmt.Errorf("%w safely: it needs catalog version %d, but the programs in %s have %d", ha.ErrWouldNotStart, pin.Programs, in.Home, has))
 		}
 		return nil
 	}
@@ -115,8 +116,7 @@ func (ug *upgrader) checkCatalog(ctx context.Context) error {
 	if needs == 0 || needs == c.First || needs == c.Latest {
 		return nil
 	}
-	return fmt.Errorf("%w safely: it last ran with catalog version %d, but the programs in %s have %d; keep the previous release in server.programs, "+
-		"name the new one in server.upgradePrograms and run gausskit upgrade; "+
-		"or, if gs_upgradectl has upgraded the catalogs, stop the manager and its server and delete %s",
-		ha.ErrWouldNotStart, c.Latest, in.Home, needs, ug.dir.RunPath(gsdata.CatalogMarker))
+	return cause.With(cause.CatalogVersion, fmt.Errorf("%w safely: it last ran with catalog version %d, but the programs in %s have %d, "+
+		"and no upgrade of the catalogs is recorded in %s; until that upgrade, a new release belongs in server.upgradePrograms",
+		ha.ErrWouldNotStart, c.Latest, in.Home, needs, ug.dir.RunPath(gsdata.CatalogMarker)))
 }

@@ -15,7 +15,7 @@ import (
 
 const alarmMemoryFull ha.AlarmCode = "memory-full"
 
-const memoryWarning = "the server is at its memory limit, so some statements and logins fail; end the sessions that use the most, or raise max_process_memory"
+const memoryWarning = "the server is at its memory limit, so some statements and logins fail"
 
 const memoryQuery = "SELECT * FROM pv_total_memory_detail()"
 

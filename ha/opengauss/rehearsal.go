@@ -26,7 +26,7 @@ import (
 // not restart or be rebuilt. It returns "copy-blocked" if a peer could not copy this member. It checks nothing unless
 // the server is running. It connects to the peers, but sends no password, because repeated failures would lock the account.
 //
-// Package member calls it periodically. Other programs can pass the result to [ha.Node.Warn].
+// Package member calls it periodically. Other programs can pass the result to [ha.Node.PutWarning].
 func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Warnings) {
 	srv, err := gsproc.Find(e.cfg.DataDir)
 	if err != nil || srv.PID == 0 {

@@ -15,7 +15,7 @@ import (
 // sharesCommitMode reports whether a session's synchronous_commit applies to all sessions (syncrep.cpp: SyncRepWaitMode).
 func (in *instance) sharesCommitMode() bool { return in.programs.current().Release == release.V210 }
 
-const sharedCommitWarning = "in openGauss 2.1, a session that lowers synchronous_commit lowers it for all sessions, so a failover can lose acknowledged writes; upgrade openGauss"
+const sharedCommitWarning = "in openGauss 2.1, a session that lowers synchronous_commit lowers it for all sessions, so a failover can lose acknowledged writes"
 
 // checkKnown reports parameters that the release does not support, which would prevent the server
 // from starting.

@@ -61,17 +61,17 @@ func (s *subscriptions) report(o *ha.Observation) {
 // describeSubscriptions returns the warning about the subscriptions that do not wait for other members, or "".
 func describeSubscriptions(rows []Row, dcf bool) string {
 	const maxNamed = 3
-	var fixes []string
+	var names []string
 	for _, row := range rows {
 		if !commitWaits(row.Field("subsynccommit"), dcf) {
-			fixes = append(fixes, fmt.Sprintf("ALTER SUBSCRIPTION %s SET (synchronous_commit = on) in database %s", row.Field("subname"), row.Field("datname")))
+			names = append(names, fmt.Sprintf("%s in database %s", row.Field("subname"), row.Field("datname")))
 		}
 	}
-	if len(fixes) == 0 {
+	if len(names) == 0 {
 		return ""
 	}
-	if len(fixes) > maxNamed {
-		fixes = append(fixes[:maxNamed:maxNamed], fmt.Sprintf("and likewise for %d more", len(fixes)-maxNamed))
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
 	}
-	return "a failover can lose changes that subscriptions have received, because they do not wait for synchronous standbys; run " + strings.Join(fixes, ", ")
+	return "a failover can lose changes that subscriptions have received, because their synchronous_commit does not wait for standbys: " + strings.Join(names, ", ")
 }

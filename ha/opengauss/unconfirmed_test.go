@@ -37,10 +37,11 @@ func TestSubscriptionThatDoesNotWait(t *testing.T) {
 		"UPDATE pg_subscription SET subenabled = true")
 	o := m.awaitObservation(t, "the alarm", raises(ha.AlarmUnsafeSetting))
 	w, _ := o.Warnings.Get(ha.AlarmUnsafeSetting)
-	_, fix, _ := strings.Cut(w.Text, "; run ")
+	_, named, _ := strings.Cut(w.Text, "standbys: ")
 	// The server changes an enabled subscription only if it reaches the publisher. One transaction hides the interruption.
 	m.executeAsInitialUser(t, "BEGIN", "UPDATE pg_subscription SET subenabled = false",
-		strings.TrimSuffix(fix, " in database postgres"), "UPDATE pg_subscription SET subenabled = true", "COMMIT")
+		"ALTER SUBSCRIPTION "+strings.TrimSuffix(named, " in database postgres")+" SET (synchronous_commit = on)",
+		"UPDATE pg_subscription SET subenabled = true", "COMMIT")
 	m.awaitObservation(t, "the end of the alarm", func(o ha.Observation) bool { return o.Writable && !raises(ha.AlarmUnsafeSetting)(o) })
 }
 

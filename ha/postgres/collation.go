@@ -98,6 +98,5 @@ func (mo *monitor) reportCollations(srv server, o *ha.Observation) {
 
 func collationProblem(mismatch string) string {
 	return "this machine's collation version differs from the one used to build the indexes of " + mismatch +
-		": as primary, this member could return wrong results and violate unique constraints. Install the same collation libraries on all members, " +
-		"or run REINDEX and then ALTER DATABASE ... REFRESH COLLATION VERSION or ALTER COLLATION ... REFRESH VERSION on the primary"
+		": as primary, this member could return wrong results and violate unique constraints"
 }

@@ -151,7 +151,7 @@ func readCatalogs(ctx context.Context, conn *pgx.Conn) (refusal, invalid string,
 	case err != nil || len(row) != 3:
 		return "", "", nil
 	case row[1] == "t":
-		refusal = "the server has run out of transaction IDs and rejects writes to prevent wraparound; run VACUUM in all databases"
+		refusal = "the server has run out of transaction IDs and rejects writes to prevent wraparound, until all databases have been vacuumed"
 	case row[0] == "t":
 		refusal = engine.ReadOnlyDefault
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // listenHosts returns the entries of Config.Listen.
@@ -48,7 +49,8 @@ func (mc *managedConfig) checkSocket(srv server) error {
 		return nil
 	}
 	if _, err := os.Lstat(mc.cfg.socketPath()); errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("the server's socket %s was deleted, so local clients and the next manager cannot connect; it needs a restart", mc.cfg.socketPath())
+		return cause.With(cause.NeedsRestart,
+			fmt.Errorf("the server's socket %s was deleted, so local clients and the next manager cannot connect", mc.cfg.socketPath()))
 	}
 	return nil
 }

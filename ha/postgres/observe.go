@@ -187,7 +187,7 @@ func (mo *monitor) checkAddress(srv server, o *ha.Observation) {
 	if o.Role == ha.RoleStandby {
 		markNeedsRestart(o, why)
 	} else {
-		o.Problem += ", so clients cannot reach it; restart it"
+		o.Problem += ", so clients cannot reach it"
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/message/readiness"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
@@ -32,7 +33,7 @@ import (
 // stream from a peer. It returns "copy-blocked" if a peer could not copy this member. It waits at most 5 s for servers,
 // and checks nothing unless the local one is running.
 //
-// Package member calls it periodically. Other programs can pass the result to [ha.Node.Warn].
+// Package member calls it periodically. Other programs can pass the result to [ha.Node.PutWarning].
 func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Warnings) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -144,7 +145,7 @@ func (f rejoinFacts) check() error {
 		return fmt.Errorf("the server would not start again: %s", strings.Join(missing, "; "))
 	}
 	if f.noHints {
-		return errors.New("the server runs without wal_log_hints, so a rejoin needs a full copy instead of a rewind; it needs a restart")
+		return cause.With(cause.NeedsRestart, errors.New("the server was started without wal_log_hints, so a rejoin needs a full copy instead of a rewind"))
 	}
 	return nil
 }

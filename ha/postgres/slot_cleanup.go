@@ -165,6 +165,6 @@ func (k *slotKeeper) report(o *ha.Observation) {
 	}
 	if names := k.state.leftover; len(names) > 0 && o.Role == ha.RoleStandby {
 		o.Warnings = o.Warnings.With(ha.AlarmLeftoverSlots, "logical replication slots were left behind when the primary changed, and keep WAL on this standby: "+
-			strings.Join(names, ", ")+". Set their subscribers up again on the primary, then remove each slot here with pg_drop_replication_slot")
+			strings.Join(names, ", "))
 	}
 }

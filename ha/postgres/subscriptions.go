@@ -18,9 +18,9 @@ import (
 // publisher once it is flushed locally (get_flush_position in worker.c). The publisher never sends it
 // again, so a failover loses it.
 
-// unsafeSubscriptionsQuery returns, for each such subscription, the statement that makes it wait. It also reports
+// unsafeSubscriptionsQuery returns the name and the database of each such subscription. It also reports
 // whether any subscription is enabled.
-const unsafeSubscriptionsQuery = `SELECT ARRAY(SELECT format('ALTER SUBSCRIPTION %I SET (synchronous_commit = on) in database %I', subname, datname)
+const unsafeSubscriptionsQuery = `SELECT ARRAY(SELECT format('%I in database %I', subname, datname)
 	FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE subenabled AND lower(subsynccommit) <> ALL ($1) ORDER BY datname, subname),
 	EXISTS (SELECT FROM pg_subscription WHERE subenabled)`
 
@@ -32,14 +32,14 @@ type subscriptionInfo struct {
 
 func readSubscriptions(ctx context.Context, conn *pgx.Conn) (info subscriptionInfo, err error) {
 	const maxNamed = 3
-	var fixes []string
-	if err := conn.QueryRow(ctx, unsafeSubscriptionsQuery, pgconf.WaitingLevels()).Scan(&fixes, &info.exist); err != nil || len(fixes) == 0 {
+	var names []string
+	if err := conn.QueryRow(ctx, unsafeSubscriptionsQuery, pgconf.WaitingLevels()).Scan(&names, &info.exist); err != nil || len(names) == 0 {
 		return info, err
 	}
-	if len(fixes) > maxNamed {
-		fixes = append(fixes[:maxNamed:maxNamed], fmt.Sprintf("and likewise for %d more", len(fixes)-maxNamed))
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
 	}
-	info.warning = "a failover can lose changes that subscriptions have received, because they do not wait for synchronous standbys; run " +
-		strings.Join(fixes, ", ")
+	info.warning = "a failover can lose changes that subscriptions have received, because their synchronous_commit does not wait for standbys: " +
+		strings.Join(names, ", ")
 	return info, nil
 }

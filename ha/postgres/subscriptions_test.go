@@ -48,10 +48,11 @@ func (m *member) awaitConfirmed(ctx context.Context, t *testing.T) {
 }
 
 // Rows arrive from a publisher while the primary's WAL senders are stalled, and then the primary fails.
-// With the default setting there must be an alarm. With the statement from that alarm no row is lost,
+// With the default setting there must be an alarm. With the statement from its remedy no row is lost,
 // including those of a table that is being copied.
 func TestFailoverOfASubscriber(t *testing.T) {
 	const fix = `ALTER SUBSCRIPTION "My feed" SET (synchronous_commit = on)`
+	const named = `"My feed" in database postgres`
 	for name, fixed := range map[string]bool{"default": false, "fixed": true} {
 		t.Run(name, func(t *testing.T) {
 			// The election must not begin before the rows have arrived.
@@ -64,12 +65,12 @@ func TestFailoverOfASubscriber(t *testing.T) {
 			publisher.exec(ctx, t, tables, "INSERT INTO added SELECT generate_series(1, 50)", "CREATE PUBLICATION feed FOR TABLE feed")
 			c.primary.exec(ctx, t, tables)
 			c.primary.subscribe(ctx, t, publisher, `"My feed"`, "PUBLICATION feed WITH (slot_name = feed)")
-			c.alarm(fix + " in database postgres")
+			c.alarm(named)
 			want := "200 0"
 			if fixed {
 				want = "300 50"
 				c.primary.exec(ctx, t, fix)
-				testkit.Await(t, time.Minute, "the alarm to clear", func() bool { return !strings.Contains(strings.Join(c.status().Alarms(), "\n"), fix) })
+				testkit.Await(t, time.Minute, "the alarm to clear", func() bool { return !strings.Contains(strings.Join(c.status().Alarms(), "\n"), named) })
 			}
 			insert()
 			publisher.awaitConfirmed(ctx, t)

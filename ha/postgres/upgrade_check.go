@@ -179,7 +179,7 @@ func checkReplays(ctx context.Context, conn *pgx.Conn) (err error) {
 		return err
 	}
 	if paused {
-		err = errors.New("WAL replay is paused, but a standby must replay all WAL to be upgraded; run SELECT pg_wal_replay_resume() there")
+		err = errors.New("WAL replay is paused, but a standby must replay all WAL to be upgraded")
 	}
 	if delay != "0" {
 		err = errors.Join(err,

@@ -45,7 +45,7 @@ func untestedVersion(major int) string {
 	if major <= newestMajor {
 		return ""
 	}
-	return fmt.Sprintf("this release of gausskit was tested up to PostgreSQL %d, but the server has version %d; upgrade gausskit, or test a failover and a restore", newestMajor, major)
+	return fmt.Sprintf("this release of gausskit was tested up to PostgreSQL %d, but the server has version %d", newestMajor, major)
 }
 
 // replayWait is the meaning of a wait of the startup process.

@@ -94,7 +94,7 @@ func abandonObstacle(r Record, c *ha.Cluster) string {
 	case r.Phase.Undoable():
 		return "the upgrade is not committed yet; undo it without --force"
 	case alive(c, r.Primary):
-		return fmt.Sprintf("the manager of %s is running, so the upgrade continues; see gausskit status", r.Primary)
+		return fmt.Sprintf("the manager of %s is running, so the upgrade continues", r.Primary)
 	case !unreplicated || c.Reign.Holder != r.Primary || c.Identity.Upgraded == 0:
 		return fmt.Sprintf("the standbys have received PostgreSQL %d, and the old database lacks the writes since then", r.To)
 	}

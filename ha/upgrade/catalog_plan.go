@@ -144,7 +144,7 @@ func (c Client) planCatalogs(ctx context.Context, s state) (p plan.Plan, err err
 // absentee returns why a member cannot take part, or "". A member that missed a step would replay WAL with the wrong programs.
 func absentee(c *ha.Cluster) string {
 	if _, absent := participants(c); len(absent) > 0 {
-		return fmt.Sprintf("%s is down or in downtime, but every member must take part; bring it back, or run gausskit remove %[1]s", absent[0])
+		return fmt.Sprintf("%s is down or in downtime, but every member must take part", absent[0])
 	}
 	return ""
 }
@@ -196,7 +196,7 @@ func (c Client) recorded(ctx context.Context) (*catalogUpgrade, *ha.Cluster, sur
 	members, _ := participants(s.cluster)
 	v, err := c.records().request(ctx, members, "", gausscatalog.Request{Action: gausscatalog.Inspect})
 	if err == nil && !s.catalogs.Phase.Active() && v.any(func(s gausscatalog.State) bool { return s.Pin.Upgrading }) {
-		err = refuse("the store has lost the record of an unfinished upgrade; run gausskit upgrade first")
+		err = refuse("the store has lost the record of an unfinished upgrade, which must be repeated first")
 	}
 	return &catalogUpgrade{Client: c, record: s.catalogs}, s.cluster, v, err
 }
@@ -231,7 +231,7 @@ func (c Client) Commit(ctx context.Context) (plan.Plan, error) {
 		return plan.Plan{}, refuse("%s", unsettled(cluster))
 	case decided:
 	case r.Phase != Uncommitted || v.any(u.lacksTrial):
-		return plan.Plan{}, refuse("no upgrade of openGauss is ready for its commit; run gausskit upgrade first")
+		return plan.Plan{}, refuse("no upgrade of openGauss is ready for its commit")
 	case knownDamage(cluster) != nil:
 		return plan.Plan{}, refuse("%v", knownDamage(cluster))
 	}
@@ -272,7 +272,7 @@ func (c Client) Revert(ctx context.Context) (p plan.Plan, err error) {
 	case r.Phase == Undone:
 		return plan.Plan{Name: fmt.Sprintf("the upgrade of %s to %s is already undone", c.Cluster, r.ToRelease)}, nil
 	case r.From == r.To:
-		return p, refuse("a repair of the catalogs cannot be undone; run gausskit upgrade to finish it")
+		return p, refuse("a repair of the catalogs cannot be undone, only finished")
 	case absentee(cluster) != "":
 		return p, refuse("%s", absentee(cluster))
 	case v.any(u.lacksOld):

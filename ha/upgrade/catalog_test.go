@@ -279,7 +279,7 @@ func TestUndoOfProgramsThatDoNotStart(t *testing.T) {
 			if err := c.try(c.Minor, 20*time.Second); err == nil {
 				c.Fatal("the upgrade succeeded, want an error")
 			}
-			c.refuses(c.Commit, "run gausskit upgrade first")
+			c.refuses(c.Commit, "ready for its commit")
 			c.reach(c.Revert, upgrade.Undone, oldCatalog, oldCatalog)
 		})
 	}
@@ -300,7 +300,7 @@ func TestCatalogUpgradeAfterAStoreRecovery(t *testing.T) {
 		snapshot, _ := c.Store.Load(c.Context(), key)
 		c.reach(c.Revert, upgrade.Undone, oldCatalog, oldCatalog)
 		restore(snapshot.Entries[0].Value)
-		c.refuses(c.Commit, "run gausskit upgrade first")
+		c.refuses(c.Commit, "ready for its commit")
 		c.reach(c.Minor, upgrade.Uncommitted, newCatalog, oldCatalog)
 		c.reach(c.Commit, upgrade.Done, newCatalog, newCatalog)
 		restore(snapshot.Entries[0].Value)

@@ -173,14 +173,14 @@ func majorObstacle(c *ha.Cluster) string {
 	case c.FollowingRev != 0:
 		return "this is a standby cluster; upgrade the cluster that it follows, and then create this one again"
 	case c.PartnerRev != 0:
-		return "the partner cluster could not follow the new version; run gausskit partner --none first, and create the standby cluster again afterwards"
+		return "the partner cluster could not follow the new version; it must be removed first, and created again afterwards"
 	case knownDamage(c) != nil:
 		return knownDamage(c).Error()
 	case heldMember(c) != "":
 		return fmt.Sprintf("%s keeps commits that the primary lacks, and the upgrade would discard them; resolve the alarm %s first",
 			heldMember(c), ha.AlarmRejoinHeld)
 	case c.Paused():
-		return "the cluster is paused; run gausskit resume first"
+		return "the cluster is paused"
 	case c.RequestRev != 0:
 		return fmt.Sprintf("a %s is in progress", c.Request.Kind)
 	case unsettled(c) == "" && confirming(c) < k:

@@ -241,7 +241,7 @@ func TestRefusedMajorUpgrades(t *testing.T) {
 	for want, change := range map[string]func(*world){
 		"is paused":           func(w *world) { w.put("pause", ha.Pause{}) },
 		"has no primary":      func(w *world) { w.put("grant", nil) },
-		"partner --none":      func(w *world) { w.put("partner", ha.Partner{}) },
+		"partner cluster":     func(w *world) { w.put("partner", ha.Partner{}) },
 		"m3 is not streaming": func(w *world) { w.put("members/m3", ha.MemberStatus{State: ha.StateRebuilding}) },
 		"m2 does not answer":  func(w *world) { w.engines["m2"].stop() },
 		"too few standbys":    func(w *world) { w.put("sessions/m2", nil); w.put("downtimes/m3", ha.Downtime{}) },
@@ -321,8 +321,8 @@ func TestConversionNeedsItsPauseAndStandbys(t *testing.T) {
 		defer cancel()
 		_ = upgrade.Run(ctx, p, nil) // interrupted during the conversion
 		pause, _ := ha.NewAdmin(w.Store, w.Cluster, "test").Plan(w.Context(), ha.Order{Kind: ha.OrderPause, Reason: "test", Force: true})
-		if !strings.Contains(pause.Refused, "--undo") {
-			w.Errorf("a forced pause: %+v; want the text \"--undo\"", pause)
+		if !strings.Contains(pause.Refused, "major upgrade") {
+			w.Errorf("a forced pause: %+v; want the upgrade as the cause", pause)
 		}
 		w.put("sessions/m2", nil)
 		w.put("sessions/m3", nil)

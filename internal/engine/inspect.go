@@ -58,7 +58,7 @@ func (found *Inspection) SetConnections(used, allowed int) {
 	found.Connections, found.MaxConnections = used, allowed
 	if allowed > 0 && used >= allowed {
 		found.Warnings = found.Warnings.With(ha.AlarmConnectionsFull,
-			fmt.Sprintf("all %d connections for ordinary users are in use, so new clients are rejected; end idle sessions or raise max_connections", allowed))
+			fmt.Sprintf("all %d connections for ordinary users are in use, so new clients are rejected", allowed))
 	}
 }
 
@@ -189,7 +189,7 @@ func archiveWarning(how, first string, waiting int, since time.Time) ha.Warning 
 		Code:  ha.AlarmArchiveFailing,
 		Since: since,
 		Text: fmt.Sprintf(
-			"WAL archiving %s at %s (files waiting: %d), so backups are incomplete and the disk fills up; check archive_command and the server's log",
+			"WAL archiving %s at %s (files waiting: %d), so backups are incomplete and the disk fills up",
 			how, first, waiting),
 	}
 }
@@ -230,9 +230,9 @@ func slotsWarning(slots []SlotUse, normal ha.Bytes) (most ha.Bytes, text string)
 	if len(names) > maxNamed {
 		names = append(names[:maxNamed:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
 	}
-	return most, "replication slots hold WAL that can fill the disk: " + strings.Join(names, ", ") + "; restart their consumers or drop the slots"
+	return most, "replication slots hold WAL that can fill the disk: " + strings.Join(names, ", ")
 }
 
 // ReadOnlyDefault is the message reported when a primary rejects writes because its sessions are
 // read-only by default.
-const ReadOnlyDefault = "default_transaction_read_only is on, so the server rejects writes; free disk space if disk.readOnly has set it, or else turn it off where it was set, and reload"
+const ReadOnlyDefault = "default_transaction_read_only is on, so the server rejects writes; disk.readOnly turns it on while a disk is full"

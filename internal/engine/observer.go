@@ -13,7 +13,7 @@ import (
 )
 
 // ErrObservationHangs means that an observation is blocked in a system call.
-var ErrObservationHangs = errors.New("reading the data directory, the run directory or the process table hangs; look for an unresponsive disk or network mount")
+var ErrObservationHangs = errors.New("reading the data directory, the run directory or the process table hangs, as with an unresponsive disk or network mount")
 
 // observationGrace is how long an observation may outlast its context. One that has only waited for the server
 // still has a result, for which it reads files.

@@ -10,32 +10,39 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // AddFailures appends the errors that are not nil to the warning with the given code.
 func AddFailures(w ha.Warnings, code ha.AlarmCode, errs ...error) ha.Warnings {
-	var texts []string
+	var texts, causes []string
 	if earlier, ok := w.Get(code); ok {
-		texts = append(texts, earlier.Text)
+		texts, causes = []string{earlier.Text}, []string{earlier.ProblemCode}
 	}
 	for _, err := range errs {
 		if err != nil {
 			texts = append(texts, err.Error())
+			causes = append(causes, cause.Of(err))
 		}
 	}
-	return w.With(code, strings.Join(texts, "; "))
+	warning := ha.Warning{Code: code, Text: strings.Join(texts, "; ")}
+	if causes = slices.Compact(causes); len(causes) == 1 { // a restart is no remedy while something else is wrong
+		warning.ProblemCode = causes[0]
+	}
+	return w.Put(warning)
 }
 
 // CheckWritable writes and removes a file in a directory, in the same way as a configuration file.
 func CheckWritable(what, dir, text string, owner atomicfile.Owner) error {
 	path := filepath.Join(dir, "pgsql_tmp.rehearsal") // backups and rewinds skip the prefix
 	err := cmp.Or(atomicfile.Write(path, []byte(text), 0o600, owner), atomicfile.Remove(path))
-	if cause, ok := errors.AsType[*os.PathError](err); ok {
-		err = cause.Err // the random file name would change the warning's text each time
+	if failure, ok := errors.AsType[*os.PathError](err); ok {
+		err = failure.Err // the random file name would change the warning's text each time
 	}
 	if err != nil {
 		return fmt.Errorf("cannot write to %s %s: %w", what, dir, err)

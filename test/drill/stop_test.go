@@ -52,8 +52,8 @@ func stopInEveryWay(c *cluster) {
 	c.Expect(a.Host, 0, "the cluster is stopped", "stop", "-y", "--reason", "power maintenance")
 	c.checkStopped(c.members())
 	c.Expect(a.Host, exitAlarm, "[cluster-stopped", "status", "--check")
-	c.Expect(a.Host, exitRefused, "run gausskit start", "resume", "-y")
-	c.Expect(a.Host, exitRefused, "run gausskit start", "failover", "-y")
+	c.Expect(a.Host, exitRefused, `run "gausskit start"`, "resume", "-y")
+	c.Expect(a.Host, exitRefused, `run "gausskit start"`, "failover", "-y")
 	start("a stop")
 
 	c.request("stop")

@@ -207,7 +207,7 @@ func TestRestoreInPlaceAfterAFailedAttempt(t *testing.T) {
 	procedure.SetAside()
 	const keys = "run: [/usr/bin/pgbackrest, --stanza=orders, restore], name: "
 	procedure.Restore(keys + "misspelled")
-	n.AwaitOutput(first, 0, "run gausskit set-aside on every host", "status", "-o", "json")
+	n.AwaitOutput(first, 0, "set the files aside on every host", "status", "-o", "json")
 	procedure.SetAside()
 	procedure.Restore(keys + "before-migration-42")
 	n.isRestored(point)
@@ -231,7 +231,7 @@ func TestRestoreInPlaceAndUndo(t *testing.T) {
 		n.enter(h, "mv /var/lib/gausskit/data /var/lib/gausskit/by-hand; rm -r /var/lib/gausskit/data.store")
 	}
 	n.Boot(n.Hosts...)
-	n.AwaitOutput(first, 0, "run gausskit set-aside on every host", "status")
+	n.AwaitOutput(first, 0, "set the files aside on every host", "status")
 	n.Stop(syscall.SIGTERM, n.Hosts...)
 	for _, h := range n.Hosts {
 		n.enter(h, "cd /var/lib/gausskit; rm -rf data; mv by-hand data")

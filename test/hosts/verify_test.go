@@ -107,7 +107,7 @@ func (l *lab) findIncompleteIndex() {
 	l.onSocket(intact, "UPDATE pg_index SET indpred = NULL WHERE indexrelid = 'partial'::regclass")
 	l.Expect(intact, 7, "REINDEX INDEX public.partial", "verify", "--table", name, "--heapallindexed")
 	l.Expect(intact, 0, "keeps the alarm", "verify", "--table", name)
-	l.AwaitOutput(intact, 7, "run REINDEX INDEX public.partial", "status", "--check")
+	l.AwaitOutput(intact, 7, "Run REINDEX INDEX", "status", "--check")
 	l.onSocket(intact, "REINDEX INDEX public.partial")
 	l.AwaitOutput(intact, 0, "", "status", "--check")
 	l.replicating(l.Hosts...)

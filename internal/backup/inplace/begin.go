@@ -162,9 +162,9 @@ func (s *state) obstacle(action Action) error {
 	c := s.cluster
 	switch {
 	case s.Phase.parks() && s.Action == Undo:
-		return refuse("an undo is in progress; run gausskit restore --undo to follow it")
+		return refuse("an undo is in progress")
 	case s.Phase.parks() && action == Restore:
-		return refuse("a restore to %s is moving the files; wait for it, or run gausskit restore --undo", s.Target)
+		return refuse("a restore to %s is moving the files", s.Target)
 	case s.Phase == Replacing || s.Phase == Starting:
 		return refuse("the cluster's records are being replaced; try again in a moment")
 	case c.Settings.Arbitration == ha.ArbitrationStorage:
@@ -173,7 +173,7 @@ func (s *state) obstacle(action Action) error {
 	case c.FollowingRev != 0:
 		return refuse("a standby cluster copies its database from its source; restore that cluster")
 	case c.Pause.Upgrade:
-		return refuse("a major upgrade is in progress; wait for it, or run gausskit upgrade --undo")
+		return refuse("a major upgrade is in progress")
 	}
 	// A cluster without a primary may never become stoppable. Each node then stops its own server.
 	if stop := s.planStop(""); stop.Refused != "" && c.GrantRev != 0 {

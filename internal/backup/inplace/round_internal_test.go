@@ -270,8 +270,8 @@ func TestStopOfARoundAdvisesNoStart(t *testing.T) {
 		testkit.Must(t, m.request(restoreTo(10)))
 		c := m.load().cluster
 		refusal := ha.MakePlan(string(orders), c, ha.Order{Kind: ha.OrderSwitchover}, nil).Refused
-		if !c.Pause.Restore || !strings.Contains(refusal, "gausskit restore --status") {
-			t.Errorf("during a restore, the pause is %+v, and a switchover gets %q; want the advice to wait", c.Pause, refusal)
+		if !c.Pause.Restore || !strings.Contains(refusal, "stopped for a restore") {
+			t.Errorf("during a restore, the pause is %+v, and a switchover gets %q; want the restore as the cause", c.Pause, refusal)
 		}
 		m.settle()
 		m.run(undo)

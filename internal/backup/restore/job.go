@@ -170,7 +170,7 @@ func (j *Job) Do(ctx context.Context, finish func(context.Context) error) error 
 	}
 	again := "restart the members"
 	if len(KnownTablespaces(j.RunDir)) > 0 {
-		again = "stop the members, run gausskit set-aside on every host to empty the tablespaces, and start them"
+		again = "stop the members, set the files aside on every host to empty the tablespaces, and start them"
 	}
 	j.failed = fmt.Errorf("cannot restore the backup: %w. See %s. Any member can make the next attempt, so correct the cause on every host, and then %s",
 		err, j.logFile(), again)
@@ -341,7 +341,7 @@ func (j *Job) Report(o *ha.Observation, parameters map[string]string) {
 	case len(ignored) > 0:
 		o.Warnings = o.Warnings.With(ha.AlarmArchiveDisabled,
 			fmt.Sprintf("this cluster was restored from a backup, and ignores %s to protect the source cluster's archive; "+
-				"configure a new archive, and include the restore ID %s in each value", strings.Join(ignored, " and "), id))
+				"such a value must include the restore ID %s", strings.Join(ignored, " and "), id))
 	case id == "" && j.Wanted():
 		o.Warnings = o.Warnings.With(ha.AlarmRestoreSkipped, "setup.restore is set, but no backup was restored because the cluster already had a database")
 	}

@@ -66,5 +66,5 @@ func checkOwn(own []lineage, followed lineage, end ha.RestoreEnd) error {
 			errInconclusive, end, followed.timeline(), now.timeline())
 	}
 	return fmt.Errorf("the replay ended on timeline %d at %s, which is not in the history of this member's timeline %d, so a restore would lack the cluster's later changes; "+
-		"if this member is up to date, follow gausskit explain foreign-timeline and take a new backup", followed.timeline(), end, now.timeline())
+		"if this member is up to date, follow docs/troubleshoot/alarms.md#foreign-timeline and take a new backup", followed.timeline(), end, now.timeline())
 }

@@ -109,10 +109,9 @@ func (j *Job) DescribeInvalid(names string) string {
 	if names == "" {
 		return ""
 	}
-	text := "DROP DATABASE did not finish for " + names + ", whose data is unusable; run it again"
+	text := "DROP DATABASE did not finish for " + names + ", whose data is unusable"
 	if end := (Records{DataDir: j.DataDir}).readEnd(); end.LSN != 0 {
-		text += fmt.Sprintf(". If the restore was meant to undo the drop, it went too far: it ended at %s. "+
-			"Restore again to a time before that last transaction", end.RestoreEnd)
+		text += fmt.Sprintf(". If the restore was meant to undo the drop, it went too far: it ended at %s", end.RestoreEnd)
 	}
 	return text
 }

@@ -57,7 +57,7 @@ func (e *ending) checkTimeline(ctx context.Context, plan Recovery, end ha.Restor
 	}
 	advice := fmt.Sprintf("set timeline: %d in setup.restore to restore those commits, or timeline: %d to accept their loss", left, e.timeline)
 	if j.scratch != "" {
-		advice = "follow gausskit explain foreign-timeline"
+		advice = "follow docs/troubleshoot/alarms.md#foreign-timeline"
 	}
 	return fmt.Errorf("the restore followed timeline %d to %s, but timeline %d has commits that were not restored, up to %s; %s",
 		e.timeline, end, left, last.Format(time.DateTime+"-07"), advice)

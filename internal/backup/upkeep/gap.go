@@ -58,8 +58,7 @@ func (w gapWatch) discardWarning(lastBackup int64) string {
 	if !m.HasRepository() || !m.Local().Discarded().After(time.Unix(0, lastBackup)) {
 		return ""
 	}
-	return "the WAL archive has a gap, because unarchived WAL was discarded before it could fill the volume; " +
-		"repair the backup repository, and the primary takes a new backup"
+	return "the WAL archive has a gap, because unarchived WAL was discarded before it could fill the volume"
 }
 
 // gapWarning describes the segments in dir that are newer than the last backup, or returns "".

@@ -130,7 +130,7 @@ func (a *Agent) State(o ha.Observation) ha.DataCheck {
 		return a.standing.failed(a.cfg.Member, findings, a.needed)
 	case op == "" && len(a.result.libraries()) > 0:
 		return ha.DataCheck{State: ha.DataCheckInconclusive, Detail: fmt.Sprintf(
-			"it cannot read all of its data: %s; install the extension's package on its host", a.result.libraries()[0])}
+			"it cannot read all of its data: %s", a.result.libraries()[0])}
 	case op == "":
 		return ha.DataCheck{State: ha.DataCheckPassed}
 	case a.failure != "" && a.failedAt == m.ID:

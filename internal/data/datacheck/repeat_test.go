@@ -41,7 +41,7 @@ func TestDamagedIndexIsALastResortUntilItIsRebuilt(t *testing.T) {
 		c.m2.submit(datacheck.Verdict{Findings: []datacheck.Finding{index}})
 		c.m3.after(datacheck.Copy, "u")
 		c.pass(time.Hour)
-		c.m2.want("failed unfit", "run REINDEX INDEX public.t_key on the primary")
+		c.m2.want("failed unfit", "the index public.t_key must be rebuilt")
 		c.with(func() {
 			if !c.m2.state.IndexesOnly || c.m3.state.IndexesOnly {
 				t.Errorf("states = %+v and %+v, want IndexesOnly in the first only", c.m2.state, c.m3.state)

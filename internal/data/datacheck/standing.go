@@ -102,7 +102,7 @@ func (s standing) failed(me ha.MemberID, findings []Finding, needed bool) ha.Dat
 	check.IndexesOnly = !slices.ContainsFunc(findings, func(f Finding) bool { return !f.Rebuildable })
 	if check.IndexesOnly {
 		index, _, _ := strings.Cut(findings[0].Cause, ": ")
-		check.NoSync, effect = false, fmt.Sprintf("run REINDEX INDEX %s on the primary; the alarm then ends by itself", index)
+		check.NoSync, effect = false, fmt.Sprintf("the tables are intact, but the index %s must be rebuilt", index)
 		if needed {
 			check.Unfit = ""
 		} else if check.Unfit != "" {

@@ -84,10 +84,10 @@ func (a Alarms) Next(volumes []Volume, warning, critical Threshold) Alarms {
 		}
 	}
 	if low != nil {
-		next.Low = "disk space is low: " + strings.Join(low, "; ") + "; free space or enlarge the volume"
+		next.Low = "disk space is low: " + strings.Join(low, "; ")
 	}
 	if full != nil {
-		next.Full = "a disk is almost full: " + strings.Join(full, "; ") + "; free space or enlarge the volume now, but never delete WAL files"
+		next.Full = "a disk is almost full: " + strings.Join(full, "; ")
 	}
 	return next
 }

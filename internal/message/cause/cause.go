@@ -9,6 +9,7 @@ package cause
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 )
@@ -42,6 +43,17 @@ func Of(err error) string {
 	}
 	return ""
 }
+
+// With returns an error for which [Of] returns the code.
+func With(code string, err error) error { return codedError{err, code} }
+
+type codedError struct {
+	error
+	code string
+}
+
+func (e codedError) ProblemCode() string { return e.code }
+func (e codedError) Unwrap() error       { return e.error }
 
 // Problems of an election that cannot proceed. [Kind] returns Election for all of them.
 const (
@@ -110,6 +122,28 @@ const StopFailed = "action/stop"
 
 // AwaitsStandbys is the cause of blocked writes on a primary that has too few confirmations.
 const AwaitsStandbys = "writes/standbys"
+
+// Causes of the alarm rejoin-blocked.
+const (
+	NeedsRestart   = "rejoin/needs-restart"
+	CatalogVersion = "rejoin/catalog-version" // the installed programs do not match the system catalogs
+)
+
+// LaterTimeline is the cause of the alarm foreign-timeline if no such timeline has the number of the primary's.
+const LaterTimeline = "archive/later-timeline"
+
+const formerDurability = "durability/k=%d,quorum=%t"
+
+// FormerDurability returns the cause of the alarm durability-lowered, which has the settings that the cluster had before.
+func FormerDurability(k int, quorum bool) string { return fmt.Sprintf(formerDurability, k, quorum) }
+
+// ParseFormerDurability is the inverse of [FormerDurability]. k is 0 for any other code.
+func ParseFormerDurability(code string) (k int, quorum bool) {
+	if _, err := fmt.Sscanf(code, formerDurability, &k, &quorum); err != nil || k < 0 || FormerDurability(k, quorum) != code {
+		return 0, false
+	}
+	return k, quorum
+}
 
 // Causes of a held rejoin.
 const (

@@ -57,21 +57,21 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code: "split-brain",
 		messages: []string{
-			"split brain: m1 and m2 both accept writes; stop one of them immediately",
-			"its server accepts writes although m1 is the primary; stop it immediately",
+			"split brain: m1 and m2 both accept writes",
+			"its server accepts writes although m1 is the primary",
 		},
 		do: "Keep clients away from the server that should not be primary, and stop it. If another HA tool manages that server, use that tool " +
 			"to stop it. Before the server rejoins the cluster, save any data that was written only to it.",
 	},
 	{
 		code:     "connections-full",
-		messages: []string{"connections for ordinary users are in use, so new clients are rejected; end idle sessions or raise max_connections"},
+		messages: []string{"connections for ordinary users are in use, so new clients are rejected"},
 		do: "Find the sessions in `pg_stat_activity` and end idle ones with `pg_terminate_backend`. Then use a connection pool, or raise " +
 			"`max_connections`.",
 	},
 	{
 		code:     "memory-full",
-		messages: []string{"the server is at its memory limit, so some statements and logins fail; end the sessions that use the most, or raise max_process_memory"},
+		messages: []string{"the server is at its memory limit, so some statements and logins fail"},
 		do: "Find the sessions with `SELECT sessid, sum(totalsize) FROM gs_session_memory_detail GROUP BY 1 ORDER BY 2 DESC LIMIT 5`, and repeat " +
 			"that query if it fails too. The number after the dot is the `sessionid` in `pg_stat_activity`. Close those sessions, or end them with " +
 			"`pg_terminate_session(pid, sessionid)`. If the load is normal, raise `max_process_memory`.",
@@ -123,8 +123,8 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "fail-safe-active",
-		messages: []string{"m1 continues without its lease (fail-safe mode) while all members confirm it; restore the store and keep all managers running"},
-		do:       "Restore etcd. Do not stop or restart any manager until then.",
+		messages: []string{"m1 continues without its lease (fail-safe mode) while all members confirm it"},
+		do:       "Restore etcd, or the primary's connection to it. Do not stop or restart any manager until then.",
 	},
 	{
 		code:     "fail-safe-unavailable",
@@ -161,7 +161,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "crash-loop",
 		messages: []string{"m2: its server has crashed soon after each of its last 3 starts: FATAL: maximum number of prepared transactions reached"},
-		do: "Fix the cause that the error names. If it is a parameter, [change it](../operate/parameters.md) with `gausskit edit-config` or in " +
+		do: "Fix the cause that the error names. A standby with damaged data needs `gausskit reinit MEMBER`. If the cause is a parameter, [change it](../operate/parameters.md) with `gausskit edit-config` or in " +
 			"the member's file. The change ends the wait, and applies at the next start.",
 	},
 	{
@@ -207,7 +207,8 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "sync-restored",
 		messages: []string{},
-		do:       "Find out which person or tool turned synchronous replication off. The manager's log also records when it was off.",
+		waits:    true,
+		do:       "The notice ends by itself. Find out which person or tool turned synchronous replication off. The manager's log also records when it was off.",
 	},
 	{
 		code:     "other-manager",
@@ -225,8 +226,8 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "unsafe-setting",
 		messages: []string{},
-		do: "Remove the setting from `server.parameters` or the server's files and reload the manager. For a subscription, run the `ALTER " +
-			"SUBSCRIPTION` statement that the alarm shows. Sessions whose commits need not wait for a standby can run `SET synchronous_commit = " +
+		do: "Remove the setting from `server.parameters` or the server's files and reload the manager. For a subscription, run `ALTER " +
+			"SUBSCRIPTION NAME SET (synchronous_commit = on)` in its database. openGauss 2.1 needs an upgrade. Sessions whose commits need not wait for a standby can run `SET synchronous_commit = " +
 			"off` themselves.",
 	},
 	{
@@ -238,13 +239,13 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "durability-lowered",
 		messages: []string{"the cluster was created again or restored with durability.k 0 instead of 1, so a failover can lose more writes; …"},
-		do: "Run the `gausskit edit-config` command that the alarm shows, and add the same settings to every member file. To accept the " +
+		do: "Restore the former `durability.k` and `durability.quorum` with `gausskit edit-config`, and add the same settings to every member file. To accept the " +
 			"lower durability, delete `former-durability.json` in the run directory of each member that reports it.",
 	},
 	{
 		code:     "no-new-connections",
 		messages: []string{},
-		do:       "Look at the server's log and at the host's process and memory limits. If the cluster is paused, run `gausskit resume`.",
+		do:       "End any session that has locked a shared catalog. Look at the server's log and at the host's process and memory limits. If the cluster is paused, run `gausskit resume`.",
 	},
 	{
 		code:     "checksums-differ",
@@ -270,7 +271,7 @@ var alarmAdvice = append([]advice{ // read-only
 		messages: []string{},
 		do: "Turn on the [copying of slots](../operate/logical-replication.md), and check that the slot was " +
 			"created with `failover = true` and that its subscriber is running. Drop slots that are no longer used. PostgreSQL 16 and earlier " +
-			"cannot copy slots, so accept the alarm there.",
+			"cannot copy slots.",
 	},
 	{
 		code:     "leftover-logical-slots",
@@ -347,7 +348,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "password-pending",
 		messages: []string{"the change of the replication password is not complete: …"},
-		do:       "Give the named members the same `replication.password` and reload them, or upgrade their managers. If the server rejects the password, choose another.",
+		do:       "Give the named members the same `replication.password` and reload them, or upgrade their managers. If the server rejects the password, choose another. Otherwise fix the cause that the alarm names.",
 	},
 	{
 		code:     "restoring",
@@ -386,7 +387,8 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "archive-disabled",
 		messages: []string{},
-		do: "[Give the cluster its own archive](../operate/backup-tools.md#give-the-new-cluster-its-own-archive). If the cluster is only a temporary " +
+		do: "[Give the cluster its own archive](../operate/backup-tools.md#give-the-new-cluster-its-own-archive): put the restore ID into each " +
+			"parameter that the alarm lists, and reload the managers. If the cluster is only a temporary " +
 			"copy, remove the parameters that the alarm lists instead.",
 	},
 	{
@@ -512,14 +514,14 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "store-full",
 		messages: []string{},
-		do: "Run `etcdctl compact REVISION` with the revision from `etcdctl endpoint status -w fields`, then `etcdctl defrag --cluster` and " +
+		do: "Run `etcdctl compact --physical REVISION` with the revision from `etcdctl endpoint status -w fields`, then `etcdctl defrag --cluster` and " +
 			"`etcdctl alarm disarm`. The managers recover without a restart. Then [turn on automatic " +
 			"compaction](../deploy/store.md#compaction-and-quota).",
 	},
 	{
 		code:     "store-nearly-full",
 		messages: []string{},
-		do: "Run `etcdctl compact REVISION` with the revision from `etcdctl endpoint status -w fields`, then `etcdctl defrag --cluster`. [Turn " +
+		do: "Run `etcdctl compact --physical REVISION` with the revision from `etcdctl endpoint status -w fields`, then `etcdctl defrag --cluster`. [Turn " +
 			"on automatic compaction](../deploy/store.md#compaction-and-quota), or raise `--quota-backend-bytes`.",
 	},
 	{
@@ -582,7 +584,7 @@ var alarmAdvice = append([]advice{ // read-only
 		code: "partner-writable",
 		messages: []string{
 			"south at … was promoted to replace this cluster, and both accept writes",
-			"south at … accepts writes, too; stop it, or make it follow this cluster",
+			"south at … accepts writes, too",
 		},
 		do: "Unless the other site is only a test copy, stop one of the two sites immediately. If the other site was promoted while this " +
 			"cluster was paused, `gausskit resume` stops this cluster.",

@@ -36,12 +36,12 @@ var dcfProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.LeaderRemains},
-		messages: []string{"the group has a leader although all other servers were declared stopped; find the one that is still running"},
+		messages: []string{"the group has a leader although all other servers were declared stopped"},
 		do:       "A server named in `--stopped` is still running. Find it and stop it",
 	},
 	{
 		causes:   []string{cause.UnrequestedMinority},
-		messages: []string{"runs in minority mode without a request; make sure that no other server does, then set normal mode (gs_ctl setrunmode)"},
+		messages: []string{"runs in minority mode without a request"},
 		do:       "`gs_ctl setrunmode` was run by hand. Make sure that no other server is in minority mode, then set this one to normal mode",
 	},
 	{
@@ -58,13 +58,13 @@ var dcfProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.SurvivorChanged},
-		messages: []string{"was chosen to run in minority mode, but now holds a different database; choose another survivor"},
+		messages: []string{"was chosen to run in minority mode, but now holds a different database"},
 		do:       "Choose another survivor with `gausskit run-mode`",
 	},
 	{
 		causes: []string{cause.UncopiedData},
 		messages: []string{
-			"m3 has data of this database that was not copied from the leader; if that data is not needed, empty its data directory to start the copy",
+			"m3 has data of this database that was not copied from the leader",
 		},
 		do: "Empty that data directory if you do not need the data",
 	},
@@ -75,7 +75,7 @@ var dcfProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.NoDCFShadow},
-		messages: []string{"shadow mode does not support clusters whose database elects its leader; remove Shadow from the configuration"},
+		messages: []string{"shadow mode does not support clusters whose database elects its leader"},
 		do:       "Turn shadow mode off in the manager's configuration",
 	},
 }
@@ -89,12 +89,12 @@ var sharedStorageProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.InstanceUnknown},
-		messages: []string{"its instance number on the shared storage is unknown: check INST_ID in dss_inst.ini"},
+		messages: []string{"its instance number on the shared storage is unknown"},
 		do:       "Check `INST_ID` in `dss_inst.ini`",
 	},
 	{
 		causes:   []string{cause.InstanceInUse},
-		messages: []string{"its instance number 1 is already used by m2: give each host its own INST_ID"},
+		messages: []string{"its instance number 1 is already used by m2"},
 		do:       "Give each host its own `INST_ID`",
 	},
 	{
@@ -105,7 +105,7 @@ var sharedStorageProblems = []advice{ // read-only
 	{
 		causes: []string{cause.NoSharedDatabase},
 		messages: []string{
-			"the data directory contains no database instance; create it first",
+			"the data directory contains no database instance",
 			"its database is not on shared storage",
 		},
 		do: "Create the instance on the shared storage first",
@@ -117,7 +117,7 @@ var sharedStorageProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.NoStorageShadow},
-		messages: []string{"shadow mode cannot observe shared storage that gausskit manages; remove Shadow from the configuration"},
+		messages: []string{"shadow mode cannot observe shared storage that gausskit manages"},
 		do:       "Turn shadow mode off in the manager's configuration",
 	},
 }

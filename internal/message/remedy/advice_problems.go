@@ -84,7 +84,7 @@ var memberProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.PromotionCrashes},
-		messages: []string{"its server exited during every promotion attempt; check the server's log"},
+		messages: []string{"its server exited during every promotion attempt"},
 		do:       "Another member takes over. The server's log says why it exited",
 	},
 	{

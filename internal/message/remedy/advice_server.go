@@ -49,7 +49,7 @@ var serverProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.Converting},
-		messages: []string{"the server is stopped for a major upgrade; …"},
+		messages: []string{"the server is stopped for a major upgrade"},
 		do:       "Run `gausskit upgrade --status`",
 	},
 	{
@@ -88,7 +88,7 @@ var serverProblems = []advice{ // read-only
 var damageCauses = []advice{ // read-only
 	{
 		causes:   []string{cause.DamagedIndex},
-		messages: []string{"run REINDEX INDEX … on the primary; …"},
+		messages: []string{"the tables are intact, but the index … must be rebuilt"},
 		do:       "Run `REINDEX INDEX` on the primary for the named index. Replication replaces it on every member, and the alarm ends by itself. Then check the disk of MEMBER",
 	},
 }

@@ -110,7 +110,7 @@ var secondSiteProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.StorageNotTaken},
-		messages: []string{"another tool has made the storage follow another cluster: promote it with that tool, or forget this cluster and start its managers as a standby cluster"},
+		messages: []string{"another tool has made the storage follow another cluster"},
 		do:       "On shared storage: promote the storage with that tool, or run `gausskit forget` and start the managers as a standby cluster",
 	},
 	{
@@ -124,7 +124,7 @@ var secondSiteProblems = []advice{ // read-only
 	{
 		causes: []string{cause.CannotFollow},
 		messages: []string{
-			"the storage holds a different database than orders: copy it from that cluster first",
+			"the storage holds a different database than orders",
 			"another member has already registered on the storage",
 		},
 		do: "On shared storage: copy the storage, and remove the records " +

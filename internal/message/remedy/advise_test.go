@@ -44,13 +44,12 @@ func adviceOn(code ha.AlarmCode, problem string) []ha.Remedy {
 // TestOnlyStepsHaveCommands checks that no text of the manual brings an unchecked command into a remedy.
 func TestOnlyStepsHaveCommands(t *testing.T) {
 	command := regexp.MustCompile(`gausskit (store status|upgrade --status|[a-z][a-z-]+)`)
-	harmless := []string{"store status", "upgrade --status", "status", "list", "history", "edit-config"} // edit-config only as durability-lowered shows it
+	harmless := []string{"store status", "upgrade --status", "status", "list", "history"}
 	check := func(code ha.AlarmCode, problem string) {
 		for _, r := range adviceOn(code, problem) {
 			for _, step := range r.Steps {
 				for _, m := range command.FindAllStringSubmatch(step.Text, -1) {
-					allowed := slices.Contains(harmless, m[1]) && (m[1] != "edit-config" || code == "durability-lowered")
-					if step.Action != ha.RemedyRun && !allowed {
+					if step.Action != ha.RemedyRun && !slices.Contains(harmless, m[1]) {
 						t.Errorf("the advice for %s %s has %q in its text, want a rule in package ha that offers the command as a step", code, problem, m[0])
 					}
 				}
@@ -81,6 +80,14 @@ func TestAdviceFitsTheCause(t *testing.T) {
 		{ha.AlarmMemberProblem, cause.ReplayPaused, "SELECT pg_wal_replay_resume() on db-2", "MEMBER"},
 		{ha.AlarmMemberProblem, cause.Other, "On db-2, fix the cause", "leader"},
 		{ha.AlarmDataDamaged, cause.DamagedIndex, "Run REINDEX INDEX", "reinit"},
+		{"rejoin-blocked", cause.NeedsRestart, `Run "gausskit restart db-2"`, "If "},
+		{"rejoin-blocked", cause.CatalogVersion, "server.upgradePrograms", "gausskit restart"},
+		{"rejoin-blocked", "", "Fix the directory", "gausskit restart"},
+		{"durability-lowered", cause.FormerDurability(2, false), "edit-config --set durability.k=2 --set durability.quorum=false", "enough standbys"},
+		{"durability-lowered", "", "enough standbys", "edit-config"},
+		{ha.AlarmForeignTimeline, cause.LaterTimeline, "remove the history files", "new backup"},
+		{ha.AlarmForeignTimeline, "", "Stop the restored copy", "the history files"},
+		{ha.AlarmNoNewConnections, "", "gausskit restart db-2", "over"},
 		{ha.AlarmStoreDegraded, "", "store status", "gausskit remove"},
 		{"archive-not-owned", "", `"gausskit backup --take-over" on db-1`, "primary's host"},
 	} {
@@ -119,5 +126,25 @@ func TestNoRequestIsOfferedWhileTheStoreIsUnreachable(t *testing.T) {
 	s.Warnings = s.Warnings.With(ha.AlarmStoreUnreachable, "timeout")
 	if got := ha.Advise(c, s); requests(got) {
 		t.Errorf("advice without the store = %+v, want no request", got)
+	}
+}
+
+func TestStandbyThatCannotStartIsOfferedACopy(t *testing.T) {
+	for _, state := range []ha.State{ha.StateStarting, ha.StateStandby, ha.StateRebuilding} {
+		for _, problem := range []string{"", cause.UpstreamFailed, cause.ActionFailed, cause.NeedsBuild, cause.ServerUnfit, cause.ControlFile, cause.Other} {
+			for _, warning := range []ha.AlarmCode{"", ha.AlarmCrashLoop, ha.AlarmFilesMissing} {
+				if state == ha.StateRebuilding && problem == "" && warning == "" {
+					continue // its rejoin has not failed
+				}
+				c := healthy()
+				status := &c.Members[1].Status
+				*status = ha.MemberStatus{State: state, Role: ha.RoleStandby, Data: ha.DataPresent, Problem: problem, ProblemCode: problem}
+				status.Warnings = status.Warnings.With(warning, "text")
+				advice := ha.StatusOf("shop", c).Advice
+				if !slices.ContainsFunc(advice, func(r ha.Remedy) bool { return r.Steps[0].Order != nil && r.Steps[0].Order.Kind == ha.OrderReinit }) {
+					t.Errorf("state %v, problem %q, warning %q: advice = %+v, want a reinit", state, problem, warning, advice)
+				}
+			}
+		}
 	}
 }

@@ -12,8 +12,6 @@ var inShell = []string{ // read-only
 	"(Admin.PromoteCluster with Force)", "(gausskit promote-cluster --force)",
 	"(Admin.Forget)", "(gausskit forget)",
 	"(Admin.SetRunMode)", "(gausskit run-mode)",
-	"use Admin.SetRunMode", "use gausskit run-mode",
-	"(SetRunMode)", "(gausskit run-mode --force)",
 	"(SourceStopped)", "(--source-stopped)",
 	"(Settings.Approve)", "(the setting approve)",
 	"(Primary)", "(--primary)",

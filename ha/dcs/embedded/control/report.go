@@ -162,7 +162,7 @@ func Assess(nodes []Node) Report {
 		switch {
 		case works:
 		case n == nil || n.Role == RoleUnreachable:
-			add("store node %s is unreachable: start its member and check its disk space", m.Name)
+			add("store node %s is unreachable", m.Name)
 		case !n.HasData && n.Host != m.Host && r.Leader == "" && newest.Healthy:
 			add("the store has its node %s at %s, but the peers of this host list it at %s: two hosts may have the same name", m.Name, m.Host, n.Host)
 		case r.Leader != "" || n.DiskFull:
@@ -171,8 +171,8 @@ func Assess(nodes []Node) Report {
 	}
 	for _, n := range nodes {
 		if n.HasData && n.Epoch == newest.Epoch && n.StoreID != newest.StoreID {
-			add("%s and %s belong to different stores: if you have undone a restore in place, run gausskit set-aside --undo on the remaining host; "+
-				"otherwise stop the member that was started by mistake, and run gausskit set-aside there", n.Name, newest.Name)
+			add("%s and %s belong to different stores: set-aside --undo has skipped a host, "+
+				"or a member was started by mistake, and must be stopped and set aside", n.Name, newest.Name)
 		}
 		// A host without data asks only its own peers before it creates a store.
 		if listed := len(n.Peers); n.Healthy && listed > 0 && listed <= r.Voters/2 {

@@ -129,6 +129,6 @@ func (o *outage) record(began, ended time.Time, timedOut bool) {
 func (ar *Archive) ReportOutage(o *ha.Observation) {
 	if ar.Unreachable() {
 		o.Warnings = o.Warnings.With(readiness.ArchiveUnreachable, fmt.Sprintf("the WAL archive is unreachable: restore_command does not return within %v. "+
-			"Replication and failovers continue without the archive; check the backup repository", probeTimeout))
+			"Replication and failovers continue without the archive", probeTimeout))
 	}
 }

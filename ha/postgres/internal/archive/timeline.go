@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 var errNoResponse = errors.New("restore_command did not return")
@@ -152,11 +153,11 @@ func (ar *Archive) Report(o *ha.Observation) {
 	}
 	if w.timeline == own && len(w.foreign) > 0 {
 		o.ForeignTimeline = slices.Max(w.foreign)
-		o.Warnings = o.Warnings.With(ha.AlarmForeignTimeline, foreignWarning(own, w.foreign))
+		o.Warnings = o.Warnings.Put(foreignWarning(own, w.foreign))
 	}
 }
 
-func foreignWarning(own uint32, foreign []uint32) string {
+func foreignWarning(own uint32, foreign []uint32) ha.Warning {
 	const limit = 5
 	var names []string
 	for _, tli := range foreign[:min(len(foreign), limit)] {
@@ -165,13 +166,13 @@ func foreignWarning(own uint32, foreign []uint32) string {
 	if len(foreign) > limit {
 		names = append(names, fmt.Sprintf("and %d more", len(foreign)-limit))
 	}
-	effect, fix := "Members ignore it, but a restore would follow it.", "switch over or remove that timeline's files from the archive"
+	effect, code := "Members ignore it, but a restore would follow it", cause.LaterTimeline
 	if foreign[0] == own {
-		effect = "It has the number of the primary's timeline, so new WAL cannot be archived or restored reliably."
-		fix = "switch over and take a new backup. Remove no files, because the cluster's own WAL has the same names"
+		effect = "It has the number of the primary's timeline, so new WAL cannot be archived or restored reliably"
+		code = ""
 	}
-	return fmt.Sprintf("the WAL archive has a timeline that does not belong to this cluster: %s. %s "+
-		"Set archive_mode = off on the restored copy that wrote it, then %s", strings.Join(names, ", "), effect, fix)
+	text := fmt.Sprintf("the WAL archive has a timeline that does not belong to this cluster: %s. %s", strings.Join(names, ", "), effect)
+	return ha.Warning{Code: ha.AlarmForeignTimeline, Text: text, ProblemCode: code}
 }
 
 // foreignTimelines returns the archived timelines that this cluster did not create. It considers

@@ -35,7 +35,7 @@ const (
 const conversionFile = "pgsql_tmp.conversion.json"
 
 // ErrConverting means that the data directory cannot be used until its conversion has ended.
-var ErrConverting = errors.New("the server is stopped for a major upgrade; see gausskit upgrade --status")
+var ErrConverting = errors.New("the server is stopped for a major upgrade")
 
 // Converting reports whether a conversion is recorded.
 func (d *Dir) Converting() bool {
