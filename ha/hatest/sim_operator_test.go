@@ -271,6 +271,8 @@ func (op *operator) do(step ha.RemedyStep) error {
 		c.Awake(m.name)
 		c.Thaw(m.name)
 		m.boot()
+	case step.Action == ha.RemedyStart && len(c.Records().Members) == 0:
+		return c.Do("restart all")
 	case step.Action == ha.RemedyStart:
 		return doSource(c, []string{"start"})
 	case step.Action == ha.RemedyConnect:
@@ -337,6 +339,9 @@ func (op *operator) repair(m *member) {
 	c := op.c
 	if m == nil {
 		c.pair.healDevices()
+		if c.foreign.splits {
+			_ = doForeign(c, []string{"heal", ""}) // the argument is valid
+		}
 		if c.pair == nil {
 			c.StoreUp()
 		}

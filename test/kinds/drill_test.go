@@ -40,6 +40,7 @@ type trial struct {
 	warning  string         // the statement that has announced a loss of rows, if any
 	safe     time.Time      // the latest time up to which all writes were said to be safe
 	confirms []ha.AlarmCode // the operator can confirm the conditions of the remedies for these alarms
+	facts    []string       // unless nil, only conditions with one of these phrases are true
 	tried    map[string]bool
 	// unconfirmed is true if an alarm has said that commits wait for no other server. A deposed leader then acknowledges them too.
 	unconfirmed bool

@@ -20,33 +20,33 @@ import (
 	"github.com/gausskit/gausskit/internal/network/certificate"
 )
 
-func batches() []batch {
-	on := func(kind string, mishaps ...mishap) batch { return batch{kind, mishaps} }
+func serverBatches() []batch {
+	three := kindNamed(quorum)
 	return []batch{
-		on(quorum, mishap{"archive-failing", failArchiving}, mishap{"archiving-differs", archiveOnlyOnThePrimary}),
-		on(quorum, mishap{"hook-unusable", missingHook("changed", 0)}, mishap{"promotion-blocked", missingHook("promote", 1)}, mishap{"copy-blocked", leaveRootsFile}),
-		on(quorum, mishap{"rejoin-blocked", deleteSocket}),
-		on(quorum, mishap{"disk-low", fillDisk("{warning: 10GiB, critical: off}", 0)}, mishap{"disk-full", fillDisk("{warning: 11GiB, critical: 10GiB}", 1)}),
-		on(quorum, mishap{"records-not-saved", protectRecords}, mishap{"detach-blocked", protectDataDirectory}),
-		on(quorum, mishap{"foreign-standby", receiveUnderAMembersName}, mishap{"other-manager", connectAsPatroni}),
-		on(quorum, mishap{"connections-full", useAllConnections}),
-		on(quorum, mishap{"setup-failed", listMissingExtension}),
-		on(quorum, mishap{"unsafe-setting", weakenMemberFile}),
-		on(quorum, mishap{"unconfirmed-commits", weakenRole}),
-		on(quorum, mishap{"slot-retention", forgetSlot}),
-		on(quorum, mishap{"leftover-logical-slots", leaveLogicalSlot}),
-		on(quorum, mishap{"member-problem", pauseReplay}),
-		on(quorum, mishap{"not-streaming", cutReplication}),
-		on(quorum, mishap{"server-down", killStandbyInPause}),
-		on(quorum, mishap{"cluster-stopped", stopCluster}),
-		on(quorum, mishap{"approval-needed", loseUnapprovedPrimary}),
-		on(quorum, mishap{"failover-limit", reachFailoverLimit}),
-		on(quorum, mishap{"auto-paused", exceedFailoverLimit}),
-		on(quorum, mishap{"data-damaged", damageStandby}),
-		on(quorum, mishap{"certificate-expiring", serveCertificate(time.Hour, 0)}, mishap{"certificate-expired", serveCertificate(10*time.Second, 1)}),
-		on(devices, mishap{"fence-blocked", func(c *cluster) func() { return c.primary().power.Silence() }},
+		on(three, mishap{"archive-failing", failArchiving}, mishap{"archiving-differs", archiveOnlyOnThePrimary}),
+		on(three, mishap{"hook-unusable", missingHook("changed", 0)}, mishap{"promotion-blocked", missingHook("promote", 1)}, mishap{"copy-blocked", leaveRootsFile}),
+		on(three, mishap{"rejoin-blocked", deleteSocket}),
+		on(three, mishap{"disk-low", fillDisk("{warning: 10GiB, critical: off}", 0)}, mishap{"disk-full", fillDisk("{warning: 11GiB, critical: 10GiB}", 1)}),
+		on(three, mishap{"records-not-saved", protectRecords}, mishap{"detach-blocked", protectDataDirectory}),
+		on(three, mishap{"foreign-standby", receiveUnderAMembersName}, mishap{"other-manager", connectAsPatroni}),
+		on(three, mishap{"connections-full", useAllConnections}),
+		on(three, mishap{"setup-failed", listMissingExtension}),
+		on(three, mishap{"unsafe-setting", weakenMemberFile}),
+		on(three, mishap{"unconfirmed-commits", weakenRole}),
+		on(three, mishap{"slot-retention", forgetSlot}),
+		on(three, mishap{"leftover-logical-slots", leaveLogicalSlot}),
+		on(three, mishap{"member-problem", pauseReplay}),
+		on(three, mishap{"not-streaming", cutReplication}),
+		on(three, mishap{"server-down", killStandbyInPause}),
+		on(three, mishap{"cluster-stopped", stopCluster}),
+		on(three, mishap{"approval-needed", loseUnapprovedPrimary}),
+		on(three, mishap{"failover-limit", reachFailoverLimit}),
+		on(three, mishap{"auto-paused", exceedFailoverLimit}),
+		on(three, mishap{"data-damaged", damageStandby}),
+		on(three, mishap{"certificate-expiring", serveCertificate(time.Hour, 0)}, mishap{"certificate-expired", serveCertificate(10*time.Second, 1)}),
+		on(kindNamed(devices), mishap{"fence-blocked", func(c *cluster) func() { return c.primary().power.Silence() }},
 			mishap{"fence-device-failing", func(c *cluster) func() { return c.standbys()[0].power.Silence() }}),
-		on(twoSites, mishap{"partner-unreachable", cutSites}),
+		on(kindNamed(twoSites), mishap{"partner-unreachable", cutSites}),
 	}
 }
 
@@ -57,7 +57,7 @@ func failArchiving(c *cluster) func() {
 	c.run(h, "restart", h.Name, "--primary", "--yes")
 	c.awaitCommit()
 	c.query(h, "SELECT pg_switch_wal()")
-	return func() { c.MustRun(exec.Command("install", "-d", "-o", c.Engine.User(), c.Path("archive"))) }
+	return func() { c.makeDir(c.Path("archive")) }
 }
 
 func archiveKeys(c *cluster) string {
@@ -94,6 +94,7 @@ func leaveRootsFile(c *cluster) func() {
 
 func deleteSocket(c *cluster) func() {
 	c.Must(os.Remove(c.standbys()[0].Data + ".run/.s.PGSQL.5432"))
+	c.given()
 	return nil
 }
 
@@ -122,11 +123,15 @@ func protectRecords(c *cluster) func() {
 func protectDataDirectory(c *cluster) func() { return c.protect(c.standbys()[1].Data) }
 
 func receiveUnderAMembersName(c *cluster) func() {
-	password := strings.TrimSpace(c.ReadFile(c.Path("secrets/replication-password")))
-	dsn := fmt.Sprintf("host=%s user=gausskit application_name=%s", c.primary().Addr, c.standbys()[0])
-	cmd := exec.Command(filepath.Join(c.programs, "pg_receivewal"), "-d", dsn, "-D", c.TempDir())
-	cmd.Env = append(os.Environ(), "PGPASSWORD="+password)
-	return c.Spawn(cmd, c.Path("receiver.log")).Kill
+	return c.Spawn(c.replicate("pg_receivewal", c.standbys()[0].Name, c.TempDir()), c.Path("receiver.log")).Kill
+}
+
+// replicate returns the command of a replication client that writes to a directory.
+func (c *cluster) replicate(program, name, dir string, args ...string) *exec.Cmd {
+	dsn := fmt.Sprintf("host=%s user=gausskit application_name=%s", c.primary().Addr, name)
+	cmd := exec.Command(filepath.Join(c.programs, program), append(args, "-d", dsn, "-D", dir)...)
+	cmd.Env = append(os.Environ(), "PGPASSWORD="+strings.TrimSpace(c.ReadFile(c.Path("secrets/replication-password"))))
+	return cmd
 }
 
 func connectAsPatroni(c *cluster) func() {
@@ -183,14 +188,19 @@ func forgetSlot(c *cluster) func() {
 	return func() { c.query(h, "SELECT pg_drop_replication_slot('forgotten')") }
 }
 
-func leaveLogicalSlot(c *cluster) func() {
+func createLogicalSlot(c *cluster) func() {
 	c.run(c.primary(), "edit-config", "--yes", "-p", "wal_level=logical", "--restart")
 	c.awaitHealth()
 	c.awaitCommit()
 	h := c.primary()
 	c.query(h, "SELECT pg_create_logical_replication_slot('subscriber', 'pgoutput')")
-	c.run(h, "switchover", "--yes")
 	return func() { c.query(h, "SELECT pg_drop_replication_slot('subscriber')") }
+}
+
+func leaveLogicalSlot(c *cluster) func() {
+	drop := createLogicalSlot(c)
+	c.run(c.primary(), "switchover", "--yes")
+	return drop
 }
 
 func pauseReplay(c *cluster) func() {
@@ -272,7 +282,7 @@ func serveCertificate(lifetime time.Duration, standby int) func(*cluster) func()
 		c.configure(fmt.Sprintf("http: {cert: %[1]s/http.crt, key: %[1]s/http.key}", h.Dir), h)
 		return func() {
 			issue(100 * 24 * time.Hour)
-			c.Signal(syscall.SIGHUP, h.Host)
+			c.reload(h)
 		}
 	}
 }

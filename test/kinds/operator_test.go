@@ -89,6 +89,9 @@ func (c *cluster) consult() (all []advice, err error) {
 				v = own
 			}
 		}
+		if i := slices.IndexFunc(c.trial.confirms, v.has); i >= 0 { // it may be only a notice
+			err = errors.Join(err, fmt.Errorf("%s has not ended", c.trial.confirms[i]))
+		}
 		if len(v.Advice) == 0 && v.healthy(s) != nil && *releasedFlag {
 			v.Advice = c.releasedAdvice(s)
 		}
@@ -147,6 +150,9 @@ func (c *cluster) canFollow(a advice) bool {
 		if o := step.Order; o != nil && slices.Contains([]ha.OrderKind{ha.OrderRemove, ha.OrderGroup, ha.OrderPartner}, o.Kind) {
 			return false
 		}
+	}
+	if c.trial.facts != nil && a.Requires != "" {
+		return slices.ContainsFunc(c.trial.facts, func(fact string) bool { return strings.Contains(a.Requires, fact) })
 	}
 	anyLost := slices.ContainsFunc(c.hosts, func(h *host) bool { return h.lost != 0 })
 	expendable := []ha.AlarmCode{ha.AlarmRejoinHeld, ha.AlarmSuperseded} // the rows of a former primary
