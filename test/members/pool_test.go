@@ -28,7 +28,12 @@ import (
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
-var poolEvents = flag.String("events", "", "comma-separated events that TestRealSharedStorage plays; default all")
+var poolEvents = flag.String("events", "", "comma-separated events that TestRealSharedStorage and the measurements play; default all")
+
+// plays reports whether -events includes an event.
+func plays(event string) bool {
+	return *poolEvents == "" || slices.Contains(strings.Split(*poolEvents, ","), event)
+}
 
 // poolEvent is an operation or a fault. It starts in a healthy cluster, and must leave one.
 type poolEvent struct {
@@ -122,7 +127,7 @@ func TestRealSharedStorage(t *testing.T) {
 	p.refusesPlainText(primary)
 	p.renewCertificates(p.rootCert, primary)
 	for _, e := range allPoolEvents() {
-		if *poolEvents != "" && !slices.Contains(strings.Split(*poolEvents, ","), e.name) {
+		if !plays(e.name) {
 			continue
 		}
 		p.Note("%s, with the primary %s", e.name, primary)
