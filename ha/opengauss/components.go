@@ -177,6 +177,7 @@ type follower struct {
 	managed  *managedConfig
 	roles    *roleFinder
 	launcher *launcher
+	replay   initialReplay
 }
 
 // promoter promotes a standby, and changes the synchronous set.

@@ -242,7 +242,7 @@ func (fo *follower) tryFollow(ctx context.Context, up ha.Upstream) (HAState, fit
 
 // followRunning makes a running standby follow the upstream. A server that has another role or does
 // not respond is stopped, which affects its data like a crash. A server that needs a build is also
-// stopped, because it may have reached that conclusion with a different upstream.
+// stopped, because it may have reached that conclusion with a different upstream. A server in its [initialReplay] keeps running.
 func (fo *follower) followRunning(ctx context.Context, up ha.Upstream) (done bool, err error) {
 	const patience = 2 * time.Second
 	asked, cancel := context.WithTimeout(ctx, patience)
@@ -251,6 +251,8 @@ func (fo *follower) followRunning(ctx context.Context, up ha.Upstream) (done boo
 	switch {
 	case ctx.Err() != nil:
 		return false, ended(ctx, "the server to respond")
+	case err != nil && fo.replaysFor(ctx, up, err):
+		return true, nil
 	case err != nil:
 		return false, fo.launcher.stop(ctx, ha.StopKill)
 	case (s.Role == ha.RoleStandby || s.Role == ha.RoleCascade) && !s.NeedsBuild():

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // fitting is the result of two servers comparing their WAL.
@@ -34,6 +35,10 @@ func (fo *follower) fits(ctx context.Context, up ha.Upstream, patience time.Dura
 			// While it changes state the server rejects sessions, which counts as a response.
 			if answers(err) {
 				heard = time.Now()
+			}
+			if time.Since(began) > time.Second && fo.replaysFor(ctx, up, err) {
+				began, heard = time.Now(), time.Now()
+				wait.For(ctx, time.Second) // each refused connection adds to the server's log
 			}
 			if time.Since(heard) > patience && ctx.Err() == nil {
 				return false, uncertain(fmt.Errorf("the server does not respond: %w", err))
