@@ -90,7 +90,7 @@ func (c *cluster) strikePrimary(strike func(*host)) {
 	strike(old)
 	struck := c.Now()
 	replaced := func() bool { return c.primary() != old }
-	if f.Successor != "" || c.is(group) { // a DCF group has no forecast, and always elects
+	if f.Successor != "" || (c.is(group, pool) && v.Pause == nil) { // these kinds have no forecast, and always elect
 		c.Until("writes on a successor, as the forecast says", replaced)
 		c.Note("%s has replaced %s after %.1f s, of at most %.1f s", c.primary(), old, (c.Now() - struck).Seconds(), f.HostLostSeconds)
 		c.checkLoss()

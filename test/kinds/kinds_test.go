@@ -95,6 +95,10 @@ func newCluster(t *testing.T, e fixture.Engine, k kind) *cluster {
 	c.syncDisks()
 	c.start(c.sites[0].hosts...)
 	c.awaitHealth()
+	c.Await("the application's database", func() error { // on shared storage, the first primary creates it while it serves
+		_, err := c.SQL(c.Hosts[0])("orders", "SELECT 1")
+		return err
+	})
 	c.CreateTables()
 	c.startApplication()
 	if c.is(twoSites) {

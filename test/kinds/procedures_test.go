@@ -129,6 +129,10 @@ func (c *cluster) restart() {
 		c.awaitHealth()
 	}
 	c.wantOnPage(page, "`--primary`")
+	if c.is(group, pool) {
+		c.doesNotApply(page, "With DCF or shared storage, switch over first", "gausskit restart m3", "m3", c.primary().Name+" --primary")
+		return
+	}
 	c.asPrinted(c.primary(), page, "gausskit restart m3", "m3", c.primary().Name+" --primary")
 }
 
