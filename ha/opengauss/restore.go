@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/backup/restore"
@@ -42,8 +43,15 @@ func (iz *initializer) recoverBackup(ctx context.Context) error {
 	}
 	// One parse worker turns extreme RTO off, so that the ordinary recovery loop checks the target.
 	// An included file can still name the source's data_directory. A DCF node would start as a follower, which ignores the target.
-	server, err := iz.programs.server(ctx, "-D", iz.cfg.DataDir, "-c", "data_directory="+iz.cfg.DataDir, "-c", "hba_file="+iz.dir.RunPath(rules),
-		"-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0", "-c", "enable_dcf=off")
+	args := []string{"-D", iz.cfg.DataDir, "-c", "data_directory=" + iz.cfg.DataDir, "-c", "hba_file=" + iz.dir.RunPath(rules),
+		"-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0", "-c", "enable_dcf=off"}
+	// The server stays up for some seconds after the replay, in which subscriptions and jobs would change the data.
+	for _, workers := range []string{"max_logical_replication_workers", "job_queue_processes"} {
+		if conf.Known(workers).Has(iz.programs.current().Release) {
+			args = append(args, "-c", workers+"=0")
+		}
+	}
+	server, err := iz.programs.server(ctx, args...)
 	if err != nil {
 		return err
 	}
@@ -51,6 +59,10 @@ func (iz *initializer) recoverBackup(ctx context.Context) error {
 		return err
 	}
 	if err := iz.dir.Remove("recovery.done"); err != nil {
+		return err
+	}
+	// With enable_slot_log, the replay has created the source's logical slots (slotfuncs.cpp: slot_redo).
+	if err := iz.dir.RemoveSlots(); err != nil {
 		return err
 	}
 	if err := iz.dir.Unmark(rules); err != nil {
@@ -71,7 +83,8 @@ func (iz *initializer) writeRecovery() (restore.Recovery, error) {
 }
 
 // adoptRestored gives the engines' user this cluster's password, and disables subscriptions,
-// which would consume the changes that their publishers keep for the source cluster.
+// which would consume the changes that their publishers keep for the source cluster. After a restore that
+// ended early they also lose their slots, which have moved past the changes that the restore has left out.
 func (iz *initializer) adoptRestored(ctx context.Context) error {
 	cmd := iz.programs.current().cmd(Program{
 		Name: gsproc.Program,
@@ -79,6 +92,9 @@ func (iz *initializer) adoptRestored(ctx context.Context) error {
 			"-c", "password_reuse_time=0", "-c", "password_reuse_max=0", "-c", "enable_dcf=off", "postgres"},
 	})
 	cmd.Stdin = []byte("UPDATE pg_catalog.pg_subscription SET subenabled = false;\n")
+	if iz.restore.EndedEarly() {
+		cmd.Stdin = append(cmd.Stdin, "UPDATE pg_catalog.pg_subscription SET subslotname = NULL;\n"...)
+	}
 	if iz.user() != iz.dir.UserName {
 		cmd.Stdin = fmt.Appendf(cmd.Stdin, "CREATE USER %s SYSADMIN PASSWORD %s;\nALTER USER %[1]s PASSWORD %[2]s;\n",
 			iz.user(), quote.Literal(string(iz.cfg.password())))

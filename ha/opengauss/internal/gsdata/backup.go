@@ -15,7 +15,7 @@ import (
 // sourceFiles are the entries of a backup that describe the server from which it was taken. A build omits them too.
 var sourceFiles = [...]string{ // read-only
 	ConfFile, "postgresql.conf.bak", "postgresql.conf.guc.bak", "postgresql.conf.lock", PIDFile, "postmaster.opts", "pg_ctl.lock", "gaussdb.state",
-	"disable_conn_file", "delay_xlog_recycle", "delay_ddl_recycle", "gs_build.pid", slotDir,
+	"disable_conn_file", "delay_xlog_recycle", "delay_ddl_recycle", "gs_build.pid",
 }
 
 const slotDir = "pg_replslot"
@@ -28,6 +28,14 @@ func (d *Dir) RemoveSourceFiles() error {
 		}
 	}
 	if err := d.Unmark(NodeMarker); err != nil {
+		return err
+	}
+	return d.RemoveSlots()
+}
+
+// RemoveSlots removes all replication slots of a stopped server.
+func (d *Dir) RemoveSlots() error {
+	if err := os.RemoveAll(d.Path(slotDir)); err != nil {
 		return err
 	}
 	return d.MakeDir(d.Path(slotDir))
