@@ -54,11 +54,13 @@ func TestOpenGaussParameters(t *testing.T) {
 		"warning": {
 			"keep_sync_window: 5s", "catchup2normal_wait_time: 0", "ignore_standby_lsn_window: 1s", "enable_stream_replication: off", "enable_xlog_prune: false",
 			"enable_double_write: off", "primary_slotname: a", "hba_file: /etc/hba", "recovery_min_apply_delay: 1h", "max_wal_senders: 2", "max_replication_slots: 1",
+			"max_standby_streaming_delay: -1", "max_standby_streaming_delay: 10min",
 			"archive_command: cp %p /archive/%f && sync",
 		},
 		"accepted": {
 			"replication_type: 1", "enable_uwal: off", "wal_receiver_buffer_size: 16MB", "recovery_parse_workers: 2, wal_receiver_buffer_size: 32MB", "wal_level: logical",
 			"enable_double_write: off, enable_incremental_checkpoint: off", "recovery_min_apply_delay: 0", "max_wal_senders: 3", "enable_thread_pool: on",
+			"max_standby_streaming_delay: 30s",
 			"archive_command: cp %p /archive/%f",
 		},
 	} {

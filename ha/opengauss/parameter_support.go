@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/message/unsupported"
@@ -125,6 +126,10 @@ func (c Config) inadvisable(name string) string {
 	case "recovery_min_apply_delay":
 		if isNumber && n > 0 {
 			return "a member takes part in an election only after it has replayed its WAL, so a failover that needs this member waits for the apply delay"
+		}
+	case "max_standby_streaming_delay":
+		if isNumber && (n < 0 || n > ha.DefaultPromoteLimit.Milliseconds()) {
+			return "a member takes part in an election only after it has replayed its WAL, so a query that blocks its replay can delay a failover for this long"
 		}
 	case "max_wal_senders", "max_replication_slots":
 		// Allow one WAL sender per peer, one for the other cluster, and two for a build.
