@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 	"testing"
 
 	"go.yaml.in/yaml/v4"
@@ -82,6 +83,7 @@ func TestAlarms(t *testing.T) {
 }
 
 func (b batch) play(c *cluster, stage []mishap) {
+	c.Pause = time.Second // many clusters run side by side
 	before := c.ledger.Snapshot()
 	for _, m := range stage {
 		delete(c.followed, m.alarm)

@@ -156,11 +156,13 @@ func loseRestoringHost(c *cluster) func() {
 		Phase    string
 		Restorer ha.MemberID
 	}
+	c.Pause = 100 * time.Millisecond // the restore is short
 	c.Until("the restore of the backup", func() bool {
 		return c.read(c.Context(), c.sites[0], &progress, "restore", "--status") == nil && progress.Phase == "restoring"
 	})
 	c.awaitAlarm(ha.AlarmRestoring)
 	c.powerOff(c.host(progress.Restorer))
+	c.Pause = time.Second
 	c.given()
 	return nil
 }

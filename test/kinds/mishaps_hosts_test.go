@@ -35,9 +35,9 @@ func hostBatches() []batch {
 		on(pair.withKeys(restoreCommand), mishap{"archive-unreachable", hangArchive}).
 			then(mishap{"foreign-timeline", archiveForeignTimeline}),
 		on(kindNamed(quorum), mishap{"sync-restored", turnSynchronousReplicationOff}).
-			then(mishap{"manager-silent", silenceStandby}).
 			then(mishap{"data-checking", copyLargeDatabase}).
-			then(mishap{"logical-slots-at-risk", createLogicalSlot}),
+			then(mishap{"logical-slots-at-risk", createLogicalSlot}).
+			then(mishap{"manager-silent", silenceStandby}),
 		on(kindNamed(devices), mishap{"host-fenced", powerStandbyOff}).
 			then(mishap{"host-unreachable", loseStandbyWithItsDevice}),
 	}
@@ -181,11 +181,15 @@ func turnSynchronousReplicationOff(c *cluster) func() {
 func copyLargeDatabase(c *cluster) func() {
 	c.query(c.primary(), "CREATE TABLE large AS SELECT generate_series(1, 500000) n; CREATE INDEX ON large (n)")
 	c.Spawn(c.Command(c.primary().Host, "reinit", c.standbys()[0].Name, "--yes"), c.Path("reinit.log"))
+	c.Pause = 100 * time.Millisecond // the check is short
 	c.followAtOnce("data-checking", c.fromCommand)
 	return nil
 }
 
+// silenceStandby first lengthens the leases, because the alarm lasts only until one expires.
 func silenceStandby(c *cluster) func() {
+	c.run(c.primary(), "edit-config", "--yes", "--set", "ttl=30s")
+	c.awaitRows(50)
 	c.isolate(c.standbys()[0])
 	c.followAtOnce("manager-silent", c.fromCommand)
 	return nil

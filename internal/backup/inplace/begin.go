@@ -146,7 +146,7 @@ func (s *state) draft(q Request) (Record, error) {
 			next.Phase = Starting
 		}
 	case len(s.Formers) == 0:
-		return next, refuse("there is no former database to bring back; a restore by hand is undone with gausskit set-aside --undo")
+		return next, refuse("there is no former database to bring back; only set-aside can undo a restore by hand")
 	default:
 		former := s.Formers[len(s.Formers)-1]
 		next.Wanted, next.Stopped = former.Database, former.Stopped
