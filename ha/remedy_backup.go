@@ -43,3 +43,18 @@ func (v *adviser) leaveForeignTimeline() {
 	v.offerOn(t, v.switchover())
 	v.offerOn(t, step(RemedyRepair, "", "Remove the history files that the alarm names from the archive, and the segments whose names begin with the same eight digits."))
 }
+
+// commitsSetAside advises on commits that a restore lacks. The records do not show which procedure has set them aside.
+func (v *adviser) commitsSetAside(name MemberID) {
+	const later = "the commits since the restore, once you delete the files that this sets aside"
+	if v.storeWorks() {
+		v.offerOn(terms{requires: "you want to keep those commits, and used the restore command", loses: later}, runOn(name, "restore", "--undo"))
+	}
+	v.offerOn(terms{requires: "you want to keep those commits, and restored by hand", loses: later}, step(RemedyRepair, "", "Stop all managers."),
+		step(RemedyRepair, "", "On every host, run set-aside --undo with the ID that set-aside has printed there, and remove setup.restore."))
+	if v.storeWorks() {
+		v.offerOn(terms{requires: "you accept the loss, and used the restore command", loses: "those commits"}, runOn(name, "restore", "--discard"))
+	}
+	v.offerOn(terms{requires: "you accept the loss, and restored by hand", loses: "those commits"},
+		step(RemedyRepair, name, "Delete the directory that the alarm names on %s.", name))
+}

@@ -145,7 +145,9 @@ func (v *adviser) backups() {
 	case AlarmArchiveFailing:
 		v.closeInheritedGap()
 		v.offer(step(RemedyRepair, name, "Read the error of archive_command in the server's log on %s, and repair the archive. Never delete WAL files by hand.", name))
-		v.offerOn(terms{requires: "the archive has a gap that cannot be filled"}, v.onPrimary("backup"))
+		if !v.explained { // the cause would also stop a backup
+			v.offerOn(terms{requires: "the archive has a gap that cannot be filled"}, v.onPrimary("backup"))
+		}
 	case AlarmBackupUnusable:
 		v.unusableBackup()
 	case "backup-failed":
@@ -159,8 +161,10 @@ func (v *adviser) backups() {
 		v.offer(step(RemedyRepair, "", "Remove the lifecycle rule or the job that deletes files in the repository, and put the files back."))
 		v.offerOn(terms{requires: "the files are lost, and the archive is not encrypted"}, v.onPrimary("backup", "--start-over"))
 	case "recovery-point-late":
-		v.offer(step(RemedyWait, "", "Wait. After a gap in the WAL, the primary takes a backup by itself."))
-		v.offerOn(terms{requires: "the repository lacks a file for good"}, v.onPrimary("backup", "--full"))
+		if !v.explained { // otherwise no backup can succeed yet
+			v.offer(step(RemedyWait, "", "Wait. After a gap in the WAL, the primary takes a backup by itself."))
+			v.offerOn(terms{requires: "the repository lacks a file for good"}, v.onPrimary("backup", "--full"))
+		}
 	case "backup-in-future":
 		v.offer(step(RemedyRepair, "", "Check the date on every host, and correct it."))
 		v.offerOn(terms{requires: "the clocks are right"}, v.onPrimary("backup", "--drop-future"))

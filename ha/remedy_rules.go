@@ -172,9 +172,7 @@ func (v *adviser) memberProblem() {
 	case cause.Converting:
 		v.awaitUpgrade()
 	case cause.RestoreLacksCommits:
-		v.offerOn(terms{requires: "you want to keep those commits"},
-			step(RemedyRepair, "", "Stop all managers, and run the next step on every host."), runOn(name, "set-aside", "--undo"))
-		v.offerOn(terms{loses: "those commits"}, step(RemedyRepair, name, "Delete the directory that the alarm names on %s.", name))
+		v.commitsSetAside(name)
 	case cause.NotStopped, cause.SurvivorChanged:
 		v.minorityMode()
 	case cause.NoLeader:

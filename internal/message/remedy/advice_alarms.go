@@ -388,7 +388,7 @@ var alarmAdvice = append([]advice{ // read-only
 		code:     "archive-disabled",
 		messages: []string{},
 		do: "[Give the cluster its own archive](../operate/backup-tools.md#give-the-new-cluster-its-own-archive): put the restore ID into each " +
-			"parameter that the alarm lists, and reload the managers. If the cluster is only a temporary " +
+			"parameter that the alarm lists, reload the managers, and restart the servers that show a pending restart. If the cluster is only a temporary " +
 			"copy, remove the parameters that the alarm lists instead.",
 	},
 	{
