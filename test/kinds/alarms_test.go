@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 	"testing"
+	"time"
 
 	"go.yaml.in/yaml/v4"
 
@@ -70,9 +70,16 @@ func (k kind) withKeys(keys func(*cluster, *host) string) kind {
 	return k
 }
 
-// TestAlarms raises the alarms that the simulator cannot, and lets the operator end them. A subtest is named after its first alarm.
+// TestAlarms raises the alarms that the simulator cannot, and lets the operator end them. A subtest is named after its first alarm,
+// and -play selects stages by theirs.
 func TestAlarms(t *testing.T) {
 	all := slices.Concat(serverBatches(), hostBatches(), storeBatches(), backupBatches(), openGaussBatches())
+	if *playFlag != "" {
+		for i := range all {
+			all[i].stages = slices.DeleteFunc(all[i].stages, func(s []mishap) bool { return !slices.Contains(strings.Split(*playFlag, ","), string(s[0].alarm)) })
+		}
+		all = slices.DeleteFunc(all, func(b batch) bool { return len(b.stages) == 0 })
+	}
 	sideBySide(t, all, func(b batch) string { return string(b.stages[0][0].alarm) }, func(t *testing.T, b batch) {
 		var events []event
 		for _, stage := range b.stages {

@@ -84,7 +84,10 @@ func deleteArchiveInfo(c *cluster) func() {
 }
 
 func damageBackup(c *cluster) func() {
-	c.WriteFile(c.newFullBackup()+"/pg_data/backup_label.zst", "damaged", 0o600)
+	files := strings.Fields(c.MustRun(exec.Command("find", c.newFullBackup(), "-type", "f", "-size", "+30k", "!", "-name", "backup.manifest*")))
+	for _, file := range files {
+		c.WriteFile(file, strings.Repeat("x", len(c.ReadFile(file))), 0o600)
+	}
 	c.try(c.primary(), "backup", "verify")
 	c.given("the backup is damaged")
 	return nil
@@ -134,7 +137,7 @@ func reinstallOnlyHost(c *cluster) func() {
 	c.reinstall(h)
 	c.start(h)
 	c.Table(c.connection("read-write", h), table)
-	c.given("should have the data of those backups")
+	c.given("should have the data of those backups", "you accept the loss, and used the restore command")
 	return nil
 }
 
@@ -191,6 +194,11 @@ func watchRestore(c *cluster) func() {
 
 // keepArchiveCommand follows setDatabaseAside. The operator takes the restore ID from the end of the alarm.
 func keepArchiveCommand(c *cluster) func() {
+	c.given("you accept the loss, and restored by hand")
+	c.addDefect(ha.AlarmMemberProblem, func() { // the backup lacks the last rows
+		former, _ := filepath.Glob(c.hosts[0].Data + ".before-*") // the pattern is valid
+		c.Must(os.RemoveAll(former[0]))
+	})
 	return func() {
 		alarms := c.status().Active
 		words := strings.Fields(alarms[slices.IndexFunc(alarms, func(a ha.Alarm) bool { return a.Code == ha.AlarmArchiveDisabled })].Text)

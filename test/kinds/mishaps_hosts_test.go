@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -22,7 +23,6 @@ func hostBatches() []batch {
 	one, pair := kindNamed(single), kindNamed(witness)
 	return []batch{
 		on(one, mishap{"no-new-connections", lockSharedCatalog}).
-			then(mishap{"parameters-not-applied", forbidParameter}).
 			then(mishap{"restore-skipped", configureLateRestore}).
 			then(mishap{"crash-loop", keepKillingSessions}),
 		on(one, mishap{"data-unchecked", deleteLibrary}).
@@ -34,10 +34,11 @@ func hostBatches() []batch {
 			then(mishap{"checksums-differ", disableChecksums}),
 		on(pair.withKeys(restoreCommand), mishap{"archive-unreachable", hangArchive}).
 			then(mishap{"foreign-timeline", archiveForeignTimeline}),
-		on(kindNamed(quorum), mishap{"sync-restored", turnSynchronousReplicationOff}).
+		on(kindNamed(quorum), mishap{"sync-restored", weakenRoleForAWhile}).
 			then(mishap{"data-checking", copyLargeDatabase}).
-			then(mishap{"logical-slots-at-risk", createLogicalSlot}).
+			then(mishap{"parameters-not-applied", changeParameterWithoutAStandby}).
 			then(mishap{"manager-silent", silenceStandby}),
+		on(pair, mishap{"logical-slots-at-risk", createLogicalSlot}),
 		on(kindNamed(devices), mishap{"host-fenced", powerStandbyOff}).
 			then(mishap{"host-unreachable", loseStandbyWithItsDevice}),
 	}
@@ -55,13 +56,15 @@ func lockSharedCatalog(c *cluster) func() {
 	return func() { c.Must(input.Close()) }
 }
 
-// forbidParameter takes back a member's consent to a command that the cluster has set.
-func forbidParameter(c *cluster) func() {
+// changeParameterWithoutAStandby sets a command for the cluster while the only member that does not allow it is down.
+func changeParameterWithoutAStandby(c *cluster) func() {
 	const consent = "server: {allowFromCluster: [archive_cleanup_command]}"
-	h := c.primary()
-	forbid := c.configure(consent, h)
-	c.AwaitOutput(h.Host, 0, "", "edit-config", "--yes", "-p", "archive_cleanup_command=/bin/true")
-	forbid()
+	h := c.standbys()[0]
+	c.reconfigure(consent, fixture.Without(c.hosts, h)...)
+	c.Stop(syscall.SIGTERM, h.Host)
+	c.awaitAlarm("manager-down")
+	c.try(c.primary(), "edit-config", "--yes", "-p", "archive_cleanup_command=/bin/true")
+	c.start(h)
 	return func() { c.reconfigure(consent, h) }
 }
 
@@ -171,9 +174,10 @@ func archiveForeignTimeline(c *cluster) func() {
 	return nil
 }
 
-func turnSynchronousReplicationOff(c *cluster) func() {
-	c.query(c.primary(), "ALTER SYSTEM SET synchronous_standby_names = ''")
-	c.query(c.primary(), "SELECT pg_reload_conf()")
+func weakenRoleForAWhile(c *cluster) func() {
+	undo := weakenRole(c)
+	c.awaitAlarm("unconfirmed-commits")
+	undo()
 	c.followAtOnce("sync-restored", c.fromCommand)
 	return nil
 }

@@ -32,6 +32,7 @@ type externalStore struct{ *etcdtest.Server }
 
 func storeBatches() []batch {
 	small, stopped := new(externalStore), new(externalStore)
+	synchronous := new(externalStore).pair().withKeys(func(*cluster, *host) string { return "settings: {durability: {k: 1, degrade: 1s}}" })
 	return []batch{
 		on(small.pair(), mishap{"store-nearly-full", small.fill(82)}).
 			then(mishap{"store-full", small.fill(200)}).
@@ -39,7 +40,7 @@ func storeBatches() []batch {
 			then(mishap{"password-pending", changePasswordWithoutRoom}),
 		on(stopped.pair(), mishap{"fail-safe-active", stopped.stop}).
 			then(mishap{"fail-safe-unavailable", listenOnLoopback}),
-		on(new(externalStore).pair(), mishap{"durability-lowered", forgetCluster}).
+		on(synchronous, mishap{"durability-lowered", forgetCluster}).
 			then(mishap{"database-replaced", startEmptyHostOnEmptyStore}).replacing(),
 	}
 }
