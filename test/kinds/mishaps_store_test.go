@@ -157,7 +157,7 @@ func startEmptyHostOnEmptyStore(c *cluster) func() {
 	c.start(standby)
 	c.Until("a new, empty database", func() bool { return c.fromCommand().Writable })
 	c.start(primary)
-	c.given("keep the database of " + primary.Name)
+	c.given("keep the database of "+primary.Name, "no other remedy helps") // the store is then refilled, and the other member has no data
 	c.addDefect("database-replaced", func() { c.Stop(syscall.SIGTERM, primary.Host, standby.Host) })
 	c.followAtOnce("database-replaced", c.fromCommand)
 	return nil

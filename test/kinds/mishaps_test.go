@@ -92,8 +92,9 @@ func leaveRootsFile(c *cluster) func() {
 	return func() { c.Must(os.Remove(file)) }
 }
 
+// deleteSocket strikes the primary, because a standby's manager restarts its server by itself.
 func deleteSocket(c *cluster) func() {
-	c.Must(os.Remove(c.standbys()[0].Data + ".run/.s.PGSQL.5432"))
+	c.Must(os.Remove(c.primary().Data + ".run/.s.PGSQL.5432"))
 	c.given()
 	return nil
 }
