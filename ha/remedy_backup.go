@@ -41,7 +41,8 @@ func (v *adviser) leaveForeignTimeline() {
 		return
 	}
 	v.offerOn(t, v.switchover())
-	v.offerOn(t, step(RemedyRepair, "", "Remove the history files that the alarm names from the archive, and the segments whose names begin with the same eight digits."))
+	v.offerOn(t, step(RemedyRepair, "", "Remove the history files that the alarm names from the archive, "+
+		"and the segments whose names begin with the same eight digits."))
 }
 
 // commitsSetAside advises on commits that a restore lacks. The records do not show which procedure has set them aside.

@@ -211,7 +211,10 @@ func (v *adviser) offerNewData(name MemberID) {
 	if works || (v.explained && !m.Status.getsData()) { // a copy does not help against a full disk, for example
 		return
 	}
-	t := terms{requires: fmt.Sprintf("%s keeps failing to start or to rejoin with its present data", name), loses: fmt.Sprintf("the commits that only %s has", name)}
+	t := terms{
+		requires: fmt.Sprintf("%s keeps failing to start or to rejoin with its present data", name),
+		loses:    fmt.Sprintf("the commits that only %s has", name),
+	}
 	if counted(v.c.Rules, name) && !spared(v.c, name) {
 		t.loses += fmt.Sprintf(", and all that it has confirmed if %s fails during the copy", v.s.Primary)
 	}
@@ -220,7 +223,8 @@ func (v *adviser) offerNewData(name MemberID) {
 
 // closedServer advises on a server that admits no new connections.
 func (v *adviser) closedServer(name MemberID) {
-	v.offer(step(RemedyRepair, name, "On %s, end any session that has locked a shared catalog, and check the server's log and the limits on processes and memory.", name))
+	v.offer(step(RemedyRepair, name, "On %s, end any session that has locked a shared catalog, "+
+		"and check the server's log and the limits on processes and memory.", name))
 	if name == v.s.Primary {
 		v.failingPrimary(name)
 		return

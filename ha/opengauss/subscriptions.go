@@ -73,5 +73,6 @@ func describeSubscriptions(rows []Row, dcf bool) string {
 	if len(names) > maxNamed {
 		names = append(names[:maxNamed:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
 	}
-	return "a failover can lose changes that subscriptions have received, because their synchronous_commit does not wait for standbys: " + strings.Join(names, ", ")
+	return "a failover can lose changes that subscriptions have received, because their synchronous_commit does not wait for standbys: " +
+		strings.Join(names, ", ")
 }

@@ -31,7 +31,8 @@ func backupBatches() []batch {
 		on(one, mishap{"backups-unrelated", reinstallOnlyHost}).replacing(),
 		on(kindNamed(quorum).withKeys(repositoryKeys), mishap{"restore-absent", restoreWithoutAStandby}).
 			then(mishap{"restore-stalled", loseRestoringHost}).replacing(),
-		on(kindNamed(single), mishap{"no-database", setDatabaseAside}, mishap{"restoring", watchRestore}, mishap{"archive-disabled", keepArchiveCommand}).replacing(),
+		on(kindNamed(single), mishap{"no-database", setDatabaseAside}, mishap{"restoring", watchRestore},
+			mishap{"archive-disabled", keepArchiveCommand}).replacing(),
 	}
 }
 
@@ -97,8 +98,8 @@ func damageBackup(c *cluster) func() {
 func giveArchiveToOtherHosts(c *cluster) func() {
 	backup := c.newFullBackup()
 	c.Stop(syscall.SIGTERM, c.primary().Host)
-	c.MustRun(c.asServerUser("pgbackrest", "--no-config", "--repo1-path="+c.Path("backups/orders"), "--lock-path="+c.makeDir(c.Path("locks")), "--log-level-file=off",
-		"--stanza="+filepath.Base(filepath.Dir(backup)), "--set="+filepath.Base(backup), "--annotation=gausskit-owners=10.77.0.99:5432", "annotate"))
+	c.MustRun(c.asServerUser("pgbackrest", "--no-config", "--repo1-path="+c.Path("backups/orders"), "--lock-path="+c.makeDir(c.Path("locks")),
+		"--log-level-file=off", "--stanza="+filepath.Base(filepath.Dir(backup)), "--set="+filepath.Base(backup), "--annotation=gausskit-owners=10.77.0.99:5432", "annotate"))
 	c.start(c.primary())
 	c.given("has replaced the hosts")
 	return nil
