@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 )
@@ -94,6 +95,9 @@ func waiting(file conf.Settings, rows []Row) (names []string) {
 		source := row.Field("source")
 		if source != "configuration file" && source != "default" {
 			continue
+		}
+		if name == dcf.ParamConfig {
+			continue // DCF reads it only at a node's first start, and then keeps its own list (metadata.c: md_init)
 		}
 		text, set := file[strings.ToLower(name)]
 		if !set && source == "default" {

@@ -27,6 +27,7 @@ func TestSettingsThatAwaitARestart(t *testing.T) {
 		row("unix_socket_directory", "/run/og", "", "string", "configuration file", ""),
 		row("dcf_log_file_permission", "600", "", "enum", "default", "600"),
 		row("max_connections", "200", "", "integer", "command line", "100"),
+		row("dcf_config", "three nodes", "", "string", "configuration file", ""), // a restart would not apply it
 	}
 	same := conf.Settings{"max_wal_senders": "8", "shared_buffers": "1GB", "hot_standby": "yes", "pgxc_node_name": "dn1",
 		"unix_socket_directory": "/run/og/", "data_replicate_buffer_size": "16MB", "max_connections": "5000"}
@@ -34,7 +35,7 @@ func TestSettingsThatAwaitARestart(t *testing.T) {
 		t.Errorf("the same, said otherwise: %v", got)
 	}
 	other := conf.Settings{"max_wal_senders": "9", "shared_buffers": "2GB", "hot_standby": "off", "pgxc_node_name": "dn2",
-		"dcf_log_file_permission": "640"} // unix_socket_directory is no longer set
+		"dcf_log_file_permission": "640", "dcf_config": "four nodes"} // unix_socket_directory is no longer set
 	want := []string{"max_wal_senders", "shared_buffers", "hot_standby", "pgxc_node_name", "unix_socket_directory", "dcf_log_file_permission"}
 	if got := opengauss.Waiting(other, rows); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
