@@ -20,6 +20,7 @@ type Installation struct {
 	Tools   string // gaussdbToolPath, which is $GPHOME
 	Log     string // gaussdbLogPath, the parent of $GAUSSLOG
 	HasCM   bool   // the cluster is managed by CM
+	HasDCF  bool   // the servers form a DCF group (enable_dcf)
 	Port    uint16 // port for SQL clients
 	DSSHome string // dss_home if shared storage (enable_dss) is on; otherwise empty
 	Servers []Server
@@ -85,6 +86,7 @@ func ParseInstallation(name string, text []byte) (Installation, error) {
 	if x.Name == "" {
 		in.add(cluster.get("clusterName"), "missing", "give the cluster a name")
 	}
+	x.HasDCF = strings.EqualFold(tidy(cluster.get("enable_dcf").text), "on")
 	x.App, x.Temp = in.directory(cluster.get("gaussdbAppPath")), in.directoryOr(cluster.get("tmpMppdbPath"), "")
 	x.Tools, x.Log = in.directoryOr(cluster.get("gaussdbToolPath"), defaultTools), in.directoryOr(cluster.get("gaussdbLogPath"), defaultLog)
 	if in.isOn(cluster.get("enable_dss")) {

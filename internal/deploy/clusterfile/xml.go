@@ -41,7 +41,7 @@ func parseXML(name string, text []byte) (*File, error) {
 		}
 		site.Hosts = append(site.Hosts, h)
 	}
-	f := &File{Path: name, Engine: member.OpenGauss, Port: int(x.Port), Sites: []Site{site}, XML: text}
+	f := &File{Path: name, Engine: member.OpenGauss, Port: int(x.Port), DCF: x.HasDCF, Sites: []Site{site}, XML: text}
 	r := reading{File: f}
 	r.checkSite(&site, map[string]string{})
 	var errs []error
