@@ -309,6 +309,14 @@ func (lk *leaderLock) noteExpired() {
 	lk.released, lk.releasedRev = true, max(lk.releasedRev, lk.c.GrantRev, lk.revision)
 }
 
+// forgetReplaced forgets a grant that the records no longer show. A leader that its database has deposed does not release
+// its grant, and becomes a standby before its successor replaces that.
+func (lk *leaderLock) forgetReplaced() {
+	if lk.revision != 0 && !lk.held() {
+		lk.becomeStandby()
+	}
+}
+
 // becomeStandby leaves quorum mode, and forgets the grant unless the records show a new one.
 func (lk *leaderLock) becomeStandby() {
 	lk.revision, lk.term = 0, 0

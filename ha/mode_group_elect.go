@@ -80,6 +80,9 @@ func (d groupArbiter) hasCompleteData() bool {
 
 // learn tracks whether this member's existing data needs to be replaced by a copy.
 func (d groupArbiter) learn() {
+	if d.state == StateStandby {
+		d.lock.forgetReplaced()
+	}
 	if d.data.foreign() || d.in.View.Closing || !d.server.fresh() {
 		return
 	}
