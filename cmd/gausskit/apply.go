@@ -234,7 +234,7 @@ func (p *deployCommands) runPlan(cmd *cobra.Command, path string,
 		}
 	})
 	if err != nil {
-		return &codedError{exitFailed, fmt.Errorf("%s\nThe finished steps stay in effect. To continue, run the command again", describeFailure(err))}
+		return &codedError{exitFailed, fmt.Errorf("%s\nThe finished steps stay in effect. To continue, remove the cause and run the command again", describeFailure(err))}
 	}
 	if p.options.output == outputJSON {
 		return p.showSteps(p.out, r.Plan, true)

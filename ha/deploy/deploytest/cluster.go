@@ -22,7 +22,8 @@ type cluster struct {
 	members  map[string]*host // including witnesses
 	votes    map[string]bool  // of the nodes in its DCF group
 	settings keys.Keys
-	isPaired bool
+
+	isPaired, isStopped bool
 }
 
 func (h *host) isWitness() bool { return h.server.Is("witness") }
@@ -64,7 +65,7 @@ func (h *Hosts) allRun(peers []string) bool {
 // whyNotServing applies the rules of replication between a member and the primary.
 func (c *cluster) whyNotServing(name string) string {
 	m, primary := c.members[name], c.members[c.primary]
-	if m.manager == nil || primary == nil || primary.manager == nil {
+	if c.isStopped || m.manager == nil || primary == nil || primary.manager == nil {
 		return "it or the primary is stopped"
 	}
 	sameSecret := func(a, b string) bool { return bytes.Equal(m.secrets[a], primary.secrets[b]) }
@@ -78,6 +79,8 @@ func (c *cluster) whyNotServing(name string) string {
 		return "the primary rejects its password"
 	case m.manager.IsOpenGauss() && m.manager["storage.dssHome"] == "" && !strings.Contains(primary.manager["replication.peers"], `"`+m.address+":"):
 		return "the primary has no channel to it"
+	case m.pool != nil && !slices.Equal(m.pool.Instances, primary.pool.Instances):
+		return "the primary lists other instances"
 	case (needsTLS(m) && primary.server["tls.authority"] == "") || (needsTLS(primary) && m.server["tls.authority"] == ""):
 		return "only one side has TLS"
 	case c.settings.Text("settings.arbitration") == "dcf" && !isInGroup:
@@ -97,6 +100,9 @@ func (s *session) view() *agent.View {
 		return &agent.View{Unavailable: "the store does not exist yet"}
 	}
 	v := &agent.View{Primary: c.primary, Paired: c.isPaired, Settings: c.settings, Members: map[string]agent.Member{}, Nodes: map[string]agent.Node{}}
+	if c.isStopped {
+		v.Held, v.Stopped = "the cluster is stopped", true
+	}
 	healthy := 0
 	for _, name := range slices.Sorted(maps.Keys(c.members)) {
 		m := c.members[name]
@@ -142,7 +148,7 @@ func (s *session) stop() error {
 
 func (s *session) erase(dirs []string) {
 	if s.record != nil && slices.Contains(dirs, s.record.Config.Text("dataDir")) {
-		s.hasData = false
+		s.hasData, s.pool = false, nil
 		delete(s.all.clusters, s.record.Config.Text("cluster"))
 	}
 }
@@ -178,6 +184,8 @@ func (s *session) operate(r agent.Request) error {
 		c.votes[r.Text] = true
 	case agent.OpLeave:
 		delete(c.votes, r.Text)
+	case agent.OpStartAll:
+		c.isStopped = false
 	case agent.OpPair:
 		c.isPaired = true
 	case agent.OpCommit:

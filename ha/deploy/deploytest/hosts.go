@@ -37,6 +37,7 @@ type host struct {
 	secrets   map[string][]byte
 	dirs      map[string]bool
 	hasData   bool
+	pool      *agent.Pool
 
 	manager  keys.Keys // what the manager runs with; nil if it is stopped
 	server   keys.Keys // what the server has started with
@@ -67,6 +68,16 @@ func (h *Hosts) PowerOff(address string) {
 	defer h.mu.Unlock()
 	if one := h.hosts[address]; one != nil {
 		one.isOff, one.manager = true, nil
+	}
+}
+
+// Stop stops the servers of a cluster, as "gausskit stop" does. Members can then be added on shared storage.
+func (h *Hosts) Stop(cluster string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.settle()
+	if c := h.clusters[cluster]; c != nil {
+		c.isStopped = true
 	}
 }
 
@@ -188,7 +199,7 @@ func (s *session) Do(_ context.Context, r agent.Request, _ io.Reader) (reply age
 
 func (s *session) observe(digest string) agent.Facts {
 	f := agent.Facts{
-		Machine: "amd64", Memory: 32 << 30, Now: time.Now(), Networks: []string{s.address + "/24"}, Record: s.record,
+		Machine: "amd64", Memory: 32 << 30, Now: time.Now(), Networks: []string{s.address + "/24"}, Record: s.record, Pool: s.pool,
 		Installed: s.installed == digest, Active: s.manager != nil, Enabled: true, Outdated: s.manager != nil && s.program != s.installed,
 	}
 	var err error
@@ -231,7 +242,9 @@ func (s *session) change(r agent.Request) error {
 	case agent.OpWrite:
 		s.secrets[r.Text] = r.Data
 	case agent.OpInstance:
-		s.hasData = true
+		return s.createInstance(r.Draft)
+	case agent.OpRelist:
+		s.pool = &agent.Pool{Instances: r.Args, Volumes: s.pool.Volumes, Programs: s.pool.Programs}
 	case agent.OpConfigure, agent.OpStart:
 		return s.start(r.Text)
 	case agent.OpStop:
@@ -247,6 +260,18 @@ func (s *session) change(r agent.Request) error {
 		}
 	default:
 		return s.operate(r)
+	}
+	return nil
+}
+
+func (s *session) createInstance(d *agent.Draft) error {
+	if c := s.all.clusters[d.Cluster]; c != nil && !c.isStopped {
+		return errors.New("a dssserver runs on another host")
+	}
+	s.hasData, s.pool = true, &agent.Pool{Volumes: d.Volumes, Programs: d.Programs}
+	for _, peer := range d.Members {
+		_, address, _ := strings.Cut(peer, "=")
+		s.pool.Instances = append(s.pool.Instances, address)
 	}
 	return nil
 }

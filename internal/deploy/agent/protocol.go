@@ -38,6 +38,7 @@ const (
 	OpUnpack    Op = "unpack"    // unpack the directory Text of the tar file in the body to Needs.Programs
 	OpWrite     Op = "write"     // save Data as the secret at the path Text
 	OpInstance  Op = "instance"  // create the instance on shared storage that Draft describes
+	OpRelist    Op = "relist"    // make Args the addresses of all instances in the files of the one with the data directory Text
 	OpConfigure Op = "configure" // replace the member file with Text, unless that is empty, and start or replace the manager; with Args, test the repository first
 	OpStart     Op = "start"     // enable and start the unit
 	OpStop      Op = "stop"      // disable and stop the unit
@@ -51,10 +52,11 @@ const (
 	OpSwitchover Op = "switchover" // the member is optional
 	OpRestart    Op = "restart"    // restart a server
 	OpRemove     Op = "remove"
-	OpSettings   Op = "settings" // Args are NAME=VALUE
-	OpJoin       Op = "join"     // add a passive node to the DCF group; Args are its number and address
-	OpVote       Op = "vote"     // make it a follower
-	OpLeave      Op = "leave"    // remove a node; Args is its number
+	OpSettings   Op = "settings"  // Args are NAME=VALUE
+	OpJoin       Op = "join"      // add a passive node to the DCF group; Args are its number and address
+	OpVote       Op = "vote"      // make it a follower
+	OpLeave      Op = "leave"     // remove a node; Args is its number
+	OpStartAll   Op = "start-all" // start the servers of a stopped cluster
 	OpTakeOver   Op = "take-over"
 	OpPair       Op = "pair"   // record the second site
 	OpCommit     Op = "commit" // commit a transaction on this host's server
@@ -128,7 +130,15 @@ type Facts struct {
 	Annotated   bool      // the member file has comments or a layout that a run would not write
 	Record      *Record
 	Tablespaces []string // those outside the data directory
+	Pool        *Pool    // nil unless "gausskit init" has completed an instance on shared storage here
 	Problems    []string // what rules the host out
+}
+
+// Pool is what an instance's files say about its shared storage.
+type Pool struct {
+	Instances []string // the address of each instance, in the order of their IDs
+	Volumes   []string
+	Programs  string // the installation to which the instance links
 }
 
 // Needs describes what a member needs from its host.
@@ -150,6 +160,17 @@ type Needs struct {
 	Libraries   []string `json:",omitempty"` // those that the archive needs but lacks
 	Tools       []string `json:",omitempty"` // programs from the distribution: postgres, pgbackrest, rclone
 	Files       []string `json:",omitempty"` // secrets
+	Volumes     []string `json:",omitempty"` // the shared devices of an instance to create
+	Formats     bool     `json:",omitempty"` // this host would format them
+	Peers       []Peer   `json:",omitempty"` // the hosts that no firewall may hide
+	// Config is the member's configuration, if it is new or its parameters change.
+	Config keys.Keys `json:",omitempty"`
+}
+
+// Peer is another member's host.
+type Peer struct {
+	Name, Address string
+	Ports         []int
 }
 
 // Findings say how a host meets [Needs].
@@ -158,6 +179,8 @@ type Findings struct {
 	Server      string            // identifies the installed build or major version; empty if there is none
 	HasData     bool              // the data directory is not empty
 	HasStore    bool              // nor is the store's
+	Rejected    map[string]string // why the server would reject a parameter, by its key
+	IsInEtcd    bool              // the external etcd has a cluster of that name
 	Tools       []string          // that are missing
 	Directories []string          // that are missing
 	Files       map[string]string // the digest of each secret that exists
@@ -173,6 +196,7 @@ type View struct {
 	Paired       bool     // it has a record of a standby cluster
 	Shadow       bool     // another tool controls the servers
 	Held         string   // the pause, downtime or operation during which nothing may be changed
+	Stopped      bool     // "gausskit stop" is the only reason for Held
 	Alarms       []string // warnings and worse
 	Members      map[string]Member
 	Nodes        map[string]Node // of the embedded store

@@ -27,11 +27,17 @@ import (
 // Server is the path of the server's program in an installation.
 const Server = "bin/gaussdb"
 
+// PoolFiles lists what an installation needs for shared storage.
+func PoolFiles() []string {
+	return []string{"bin/dssserver", "bin/perctrl", "lib/libdms.so", "lib/libclient.so"}
+}
+
 // Archive is a verified installation, as a plain tar file.
 type Archive struct {
 	Machine   string   // as GOARCH
 	Build     string   // see BuildOf
 	Libraries []string // that the server needs from the host
+	PoolLacks []string // those of PoolFiles that are missing
 	Size      int64
 
 	file   *os.File
@@ -152,6 +158,7 @@ func (a *Archive) describe(server *io.SectionReader, bundled []string) error {
 	needed, err := program.ImportedLibraries()
 	a.Machine, a.Build = agent.Machine(program.Machine), BuildOf(server.Size())
 	a.Libraries = slices.DeleteFunc(needed, func(name string) bool { return slices.Contains(bundled, name) })
+	a.PoolLacks = slices.DeleteFunc(PoolFiles(), func(name string) bool { return slices.Contains(bundled, path.Base(name)) })
 	return err
 }
 

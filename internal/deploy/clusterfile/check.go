@@ -11,7 +11,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
-	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/format/configfile"
 )
 
@@ -20,7 +19,7 @@ var destination = regexp.MustCompile(`^(\w[\w.@:/\[\]%\\-]*)?$`) // read-only
 
 // check finds the mistakes that do not depend on the hosts. The member files are validated when they are complete.
 func (r *reading) check() {
-	gauss := r.Engine == member.OpenGauss
+	gauss := !r.isPostgres // a mistyped engine is one mistake
 	r.add(!r.document.Has("engine"), "engine", configfile.Missing)
 	r.add(r.Archive != "" && !gauss, "archive", "is only for openGauss; PostgreSQL comes from the distribution")
 	r.add(r.Port < 0 || r.Port > 65535, "port", "%d: want 1 to 65535", r.Port)

@@ -136,6 +136,7 @@ func Parse(name string, text []byte) (*File, error) {
 	f.Archive, f.Program = f.local(s.Archive), f.local(s.Program)
 	s.Config.TLS = s.TLS.ClusterTLS
 	r := reading{File: f, mentioned: document.Keys()}
+	r.isPostgres = s.Engine != member.OpenGauss && !slices.ContainsFunc(document.Problems(func() []*configfile.Problem { return nil }), isAboutEngine)
 	f.TLS = s.TLS.On || slices.ContainsFunc(r.mentioned, func(key string) bool { return strings.HasPrefix(key, "tls.") })
 	r.site("", s.Config, s.Hosts)
 	if s.SecondSite != nil {
@@ -152,6 +153,8 @@ func Parse(name string, text []byte) (*File, error) {
 	return f, nil
 }
 
+func isAboutEngine(p *configfile.Problem) bool { return p.Key == "engine" }
+
 // local returns the path of a file on this machine.
 func (f *File) local(name string) string {
 	if name == "" || filepath.IsAbs(name) {
@@ -163,8 +166,9 @@ func (f *File) local(name string) string {
 // reading collects the sites and the problems of a file.
 type reading struct {
 	*File
-	mentioned []string
-	problems  []*configfile.Problem
+	mentioned  []string
+	isPostgres bool
+	problems   []*configfile.Problem
 }
 
 func (r *reading) add(wrong bool, key, format string, args ...any) {

@@ -68,6 +68,13 @@ func TestMistakesAreReportedWithTheirPlace(t *testing.T) {
 	}
 }
 
+func TestMistypedEngineIsOneMistake(t *testing.T) {
+	_, err := clusterfile.Parse("c.yaml", []byte("{cluster: c, engine: openguass, archive: a.tar, dcf: true, hosts: [{name: m1, address: db1}]}"))
+	if err == nil || strings.Contains(err.Error(), "\n") {
+		t.Errorf("Parse = %v, want one problem", err)
+	}
+}
+
 func TestXMLOfOM(t *testing.T) {
 	f, err := clusterfile.Load("testdata/cluster.xml")
 	testkit.Must(t, err)
@@ -83,6 +90,10 @@ server: {programs: /opt/om/app}
 `
 	if string(text) != want {
 		t.Errorf("the XML file as YAML is\n%s\nwant\n%s", text, want)
+	}
+	group, err := clusterfile.Parse("cluster.xml", []byte(strings.Replace(string(f.XML), "<CLUSTER>", `<CLUSTER><PARAM name="enable_dcf" value="on"/>`, 1)))
+	if err != nil || !group.DCF {
+		t.Errorf("Parse of a file with enable_dcf = %+v, %v; want a DCF group", group, err)
 	}
 }
 

@@ -93,7 +93,10 @@ func describe(s *ha.ClusterStatus, v *agent.View) {
 	v.Primary = string(s.Primary)
 	v.Standby, v.Paired = s.Source != nil, s.Partner != nil
 	if s.Pause != nil {
-		v.Held = "the cluster is paused; end that with gausskit " + map[bool]string{true: "start", false: "resume"}[s.Pause.Stopped]
+		v.Held, v.Stopped = "the cluster is paused; end that with gausskit resume", s.Pause.Stopped
+	}
+	if v.Stopped {
+		v.Held = "the cluster is stopped; run gausskit start first"
 	}
 	for _, alarm := range s.ActiveAlarms() {
 		if alarm.Severity >= ha.SeverityWarning {
@@ -130,6 +133,7 @@ func describe(s *ha.ClusterStatus, v *agent.View) {
 		one.Eligible = one.Serving && m.Name != s.Primary && m.Against == 0 && !isBarred
 		if m.Downtime != nil {
 			v.Held = fmt.Sprintf("%s is in downtime; end that with gausskit downtime %[1]s --end", m.Name)
+			v.Stopped = false
 		}
 		v.Members[string(m.Name)] = one
 	}
@@ -162,6 +166,8 @@ func (h *Host) operate(ctx context.Context, r agent.Request) error {
 		return order("group", "join", "--member", r.Text, "--node", r.Args[0], "--address", r.Args[1], "--role", "passive")
 	case agent.OpVote:
 		return order("group", "role", "--member", r.Text, "--role", "follower")
+	case agent.OpStartAll:
+		return order("start", "--timeout=15m")
 	case agent.OpTakeOver:
 		return order("take-over", "om")
 	case agent.OpForget:

@@ -20,6 +20,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/deploy/agent"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/filelock"
@@ -82,7 +83,7 @@ func (h *Host) Do(ctx context.Context, r agent.Request, body io.Reader) (reply a
 	case agent.OpView:
 		reply.View = view(ctx, r.Args != nil)
 	case agent.OpRead:
-		reply.Data, err = readSecret(r.Text)
+		reply.Data, err = readPinned(r.Text)
 	case agent.OpBundle:
 		reply.Data, err = h.bundle(ctx, r.Args)
 	default:
@@ -105,11 +106,13 @@ func (h *Host) change(ctx context.Context, r agent.Request, body io.Reader) erro
 	case agent.OpInstall:
 		return h.install(ctx)
 	case agent.OpUnpack:
-		return unpack(body, r.Text, r.Needs.Programs)
+		return unpack(body, r.Text, r.Needs)
 	case agent.OpWrite:
 		return writeSecret(r.Text, r.Data, r.Needs)
 	case agent.OpInstance:
 		return createInstance(ctx, r.Draft)
+	case agent.OpRelist:
+		return relist(r.Text, r.Args)
 	case agent.OpConfigure:
 		return h.configure(ctx, r.Text, len(r.Args) > 0)
 	case agent.OpStart:
@@ -214,10 +217,26 @@ func run(ctx context.Context, name string, args ...string) (string, error) {
 	lines = slices.DeleteFunc(lines, func(line string) bool { // gausskit's own remarks
 		return strings.HasPrefix(line, "warning: ") || strings.HasPrefix(line, "note: ") || strings.HasSuffix(line, "--help for usage.")
 	})
-	return string(out), fmt.Errorf("%s: %w: %s", filepath.Base(name), err, strings.Join(lines[max(0, len(lines)-6):], "\n"))
+	text := strings.Join(lines[max(0, len(lines)-6):], "\n")
+	if message, isOurs := strings.CutPrefix(text, "gausskit: "); isOurs {
+		return string(out), &commandError{message, err}
+	}
+	return string(out), fmt.Errorf("%s: %w: %s", filepath.Base(name), err, text)
 }
 
+// commandError is a failure of gausskit itself, whose message needs neither the program's name nor its exit code.
+type commandError struct {
+	message string
+	exit    error
+}
+
+func (e *commandError) Error() string { return e.message }
+func (e *commandError) Unwrap() error { return e.exit }
+
 func (h *Host) bundle(ctx context.Context, flags []string) (content []byte, err error) {
+	if !exists(member.DefaultFile) {
+		return nil, fmt.Errorf("the host runs no member: it has no %s", member.DefaultFile)
+	}
 	dir, err := os.MkdirTemp("", "gausskit-")
 	if err != nil {
 		return nil, err

@@ -71,7 +71,8 @@ func (h *Host) install(ctx context.Context) error {
 	return err
 }
 
-func unpack(content io.Reader, prefix, dir string) error {
+func unpack(content io.Reader, prefix string, n agent.Needs) error {
+	dir := n.Programs
 	marker := filepath.Join(dir, unpacking)
 	if err := writeFile(marker, []byte(heading), 0o644); err != nil {
 		return err
@@ -79,24 +80,17 @@ func unpack(content io.Reader, prefix, dir string) error {
 	if err := archive.Unpack(content, prefix, dir); err != nil {
 		return fmt.Errorf("cannot unpack openGauss to %s: %w", dir, err)
 	}
+	if len(n.Volumes) > 0 {
+		if err := allowReservations(n); err != nil {
+			return err
+		}
+	}
 	if _, err := run(context.Background(), "sync", "-f", dir); err != nil {
 		if _, err := run(context.Background(), "sync"); err != nil { // before coreutils 8.24
 			return err
 		}
 	}
 	return atomicfile.Remove(marker)
-}
-
-// createInstance runs "gausskit init --storage", whose own progress makes it repeatable, and discards its member file.
-func createInstance(ctx context.Context, d *agent.Draft) error {
-	const scratch = member.DefaultFile + ".instance"
-	if err := atomicfile.Remove(scratch); err != nil {
-		return err
-	}
-	if _, err := member.InitContext(ctx, scratch, d.InitOptions); err != nil {
-		return err
-	}
-	return atomicfile.Remove(scratch)
 }
 
 // configure checks the new file first, and goes back to the old one if the manager does not start.

@@ -23,10 +23,12 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/internal/deploy/agent"
 	"github.com/gausskit/gausskit/internal/deploy/archive"
 	"github.com/gausskit/gausskit/internal/deploy/keys"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
@@ -50,7 +52,7 @@ func (h *Host) observe(ctx context.Context) (f agent.Facts, err error) {
 	c, err := member.Load(member.DefaultFile)
 	switch {
 	case err == nil:
-		f.Config, f.Tablespaces = keys.Of(c), tablespaces(c.DataDir)
+		f.Config = keys.Of(c)
 		text, _ := os.ReadFile(member.DefaultFile) // after a failure, a copy is kept
 		plain, _ := f.Config.MemberFile()
 		f.Annotated = string(text) != plain
@@ -58,9 +60,11 @@ func (h *Host) observe(ctx context.Context) (f agent.Facts, err error) {
 		f.Invalid = err.Error()
 	}
 	f.Record, err = loadRecord()
-	if f.Config == nil && f.Record != nil { // for the deletion of an uninstalled member's data
-		f.Tablespaces = tablespaces(f.Record.Config.Text("dataDir"))
+	last := f.Config
+	if last == nil && f.Record != nil { // the member was removed or uninstalled, or has yet to start
+		last = f.Record.Config
 	}
+	f.Tablespaces, f.Pool = tablespaces(last.Text("dataDir")), observePool(ctx, last)
 	return f, err
 }
 
@@ -102,11 +106,18 @@ func usedIDs() (ids []int) {
 	return ids
 }
 
+// tablespaces omits a directory of another owner than the data, because root would delete it on the word of the server's user.
 func tablespaces(dataDir string) (dirs []string) {
+	data, err := os.Stat(dataDir)
+	if err != nil {
+		return nil
+	}
 	links, _ := os.ReadDir(filepath.Join(dataDir, "pg_tblspc")) // there may be no database
 	for _, link := range links {
 		dir, _ := os.Readlink(filepath.Join(dataDir, "pg_tblspc", link.Name()))
-		if filepath.IsAbs(dir) && !engine.Within(dataDir, dir) {
+		info, err := os.Stat(dir)
+		isOwn := err == nil && atomicfile.OwnerOf(info).UID == atomicfile.OwnerOf(data).UID
+		if isOwn && filepath.IsAbs(dir) && !engine.Within(dataDir, dir) {
 			dirs = append(dirs, dir)
 		}
 	}
@@ -140,7 +151,7 @@ func inspect(ctx context.Context, n agent.Needs) agent.Findings {
 	}
 	i.Files = map[string]string{}
 	for _, path := range n.Files {
-		content, err := readSecret(path)
+		content, err := readPinned(path)
 		if err == nil {
 			i.Files[path], err = agent.Digest(bytes.NewReader(bytes.TrimSpace(content)))
 		}
@@ -155,8 +166,38 @@ func inspect(ctx context.Context, n agent.Needs) agent.Findings {
 		i.checkSpace()
 		i.checkPorts()
 		i.checkLibraries(ctx)
+		i.checkVolumes(ctx)
+		i.checkEtcd(ctx)
 	}
+	i.checkPeers(ctx)
+	i.Rejected = rejectedParameters(n.Config)
 	return i.Findings
+}
+
+// rejectedParameters returns the mistakes that "gausskit member --check" would find in server.parameters. It has no
+// opinion on those of a PostgreSQL that is not installed yet.
+func rejectedParameters(k keys.Keys) map[string]string {
+	c, err := k.Config()
+	if err != nil || c.Witness {
+		return nil
+	}
+	rejected := map[string]string{}
+	for name, value := range c.Server.Parameters { // without an installation, the check below reads only the names
+		if p, ok := conf.ParamByName(name); ok && k.IsOpenGauss() && p.Check(value) != nil {
+			rejected["server.parameters."+name] = p.Check(value).Error()
+		}
+	}
+	err = c.Check()
+	all := []error{err}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		all = joined.Unwrap()
+	}
+	for _, one := range all {
+		if p, ok := errors.AsType[*member.Problem](one); ok && keys.Within(p.Key, "server.parameters") {
+			rejected[p.Key] = p.Text
+		}
+	}
+	return rejected
 }
 
 // installedServer identifies openGauss's build, or PostgreSQL's major version as far as its directory shows it.

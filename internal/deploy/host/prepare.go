@@ -216,14 +216,19 @@ func checkRepository(ctx context.Context, n agent.Needs) error {
 	if err != nil {
 		return err
 	}
-	as, err := command.AsUser(u)
-	if err != nil {
-		return err
-	}
-	if _, err := (command.Cmd{Path: "/bin/sh", Args: []string{"-c", `test -w "$0" -a -x "$0"`, n.Repository}, User: as}).Run(ctx); err != nil {
+	if !passesTest(ctx, u, `test -w "$0" -a -x "$0"`, n.Repository) {
 		return fmt.Errorf("the user %s (ID %s) cannot write to the backup repository %s; it needs the same ID on all hosts", n.User, u.Uid, n.Repository)
 	}
 	return nil
+}
+
+// passesTest reports whether a shell command succeeds for a user, with a path as $0.
+func passesTest(ctx context.Context, u *user.User, test, path string) bool {
+	as, err := command.AsUser(u)
+	if err == nil {
+		_, err = command.Cmd{Path: "/bin/sh", Args: []string{"-c", test, path}, User: as}.Run(ctx)
+	}
+	return err == nil
 }
 
 // isUnclaimed reports whether a directory is empty, belongs to root, and is not open to all users.
@@ -249,7 +254,8 @@ func giveDirectory(dir string, owner atomicfile.Owner) error {
 	})
 }
 
-func readSecret(path string) (content []byte, err error) {
+// readPinned follows no link of another user.
+func readPinned(path string) (content []byte, err error) {
 	err = privilege.Pin(path, func(pinned string) error {
 		content, err = smallfile.Read(pinned, 16<<20)
 		return err

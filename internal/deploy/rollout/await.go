@@ -204,11 +204,8 @@ func (r *Rollout) commit(ctx context.Context, s *site, say func(plan.Advance)) (
 		if failed != nil {
 			return failed
 		}
-		for _, alarm := range view.Alarms {
-			say(plan.Advance{Text: "alarm: " + alarm})
-		}
 		if view.Standby || view.Shadow {
-			return nil
+			return r.reportAlarms(ctx, s, view, say)
 		}
 		err = fmt.Errorf("%s has no primary", s.Cluster)
 		if s.find(view.Primary) != nil {
@@ -216,8 +213,24 @@ func (r *Rollout) commit(ctx context.Context, s *site, say func(plan.Advance)) (
 		}
 		attempts--
 		if err == nil || attempts == 0 {
-			return err
+			unreported := r.reportAlarms(ctx, s, view, say) // they may explain a failure
+			return cmp.Or(err, unreported)
 		}
 	}
 	return context.Cause(ctx)
+}
+
+// reportAlarms reports the alarms that outlast the managers' next reports. Those of the last step end with these.
+func (r *Rollout) reportAlarms(ctx context.Context, s *site, earlier *agent.View, say func(plan.Advance)) error {
+	if len(earlier.Alarms) == 0 {
+		return nil
+	}
+	reply, err := s.nodes[0].call(ctx, agent.Request{Op: agent.OpView, Args: []string{"settle"}})
+	if err != nil {
+		return fmt.Errorf("%v: %w", s.nodes[0], err)
+	}
+	for _, alarm := range reply.View.Alarms {
+		say(plan.Advance{Text: "alarm: " + alarm})
+	}
+	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/deploy/keys"
 	"github.com/gausskit/gausskit/internal/version"
+	"github.com/gausskit/gausskit/plan"
 )
 
 // initialKeys lists the sections of a member file that a running cluster ignores.
@@ -41,6 +42,11 @@ func (r *Rollout) checkHosts() {
 	for _, n := range nodes {
 		for _, text := range n.findings.Problems {
 			r.problems.add(true, n, "%s", text)
+		}
+		for _, key := range n.given().Names() { // a value that the server runs with is left alone
+			if why := n.findings.Rejected[key]; why != "" && n.current()[key] != n.want[key] {
+				r.problems.addError(r.file.Problem(n.site.Site, &n.Host, key, why))
+			}
 		}
 		if n.current() == nil {
 			r.checkBare(n)
@@ -76,7 +82,19 @@ func (r *Rollout) checkBare(n *node) {
 	r.problems.add(n.findings.HasData && !isFormer && !adopts, n,
 		"%s has the data of another cluster; empty it, or set dataDir. To adopt a cluster of OM, see docs/opengauss/opengauss-adopt.md", n.needs.DataDir)
 	r.problems.add(n.findings.HasStore && !isFormer, n, "%s has the store of another cluster; delete it, or set dataDir", n.needs.State[len(n.needs.State)-1])
+	isFirstRun := !slices.ContainsFunc(n.site.nodes, func(o *node) bool { return o.facts.Record != nil || o.current() != nil || !isReached(o) })
+	r.problems.add(n.findings.IsInEtcd && isFirstRun, n.site.Cluster,
+		"the external etcd already has a cluster of that name; choose another name or store.prefix, or if that cluster is gone, run gausskit forget %s %s",
+		n.site.Cluster, etcdFlags(n.want))
 	r.problems.add(adopts && !n.findings.HasData, n, "with shadow: true the member adopts a running server, but %s is empty", n.needs.DataDir)
+}
+
+func etcdFlags(k keys.Keys) string {
+	flags := []string{"--etcd", strings.Join(k.Texts("store.endpoints"), ",")}
+	if prefix := k.Text("store.prefix"); prefix != "" {
+		flags = append(flags, "--prefix", prefix)
+	}
+	return plan.Quote(flags...)
 }
 
 // isEdited reports whether someone has changed the member file since a run wrote it.
@@ -175,6 +193,8 @@ func (r *Rollout) checkServers(nodes []*node) {
 			r.problems.add(true, n, "openGauss is not installed in %s; name its archive with the key archive, or with --archive", n.needs.Programs)
 		case n.lacksOpenGauss() && r.archive != nil:
 			r.problems.add(n.facts.Machine != r.archive.Machine, n, "the host's architecture is %s, but %s is for %s", n.facts.Machine, r.archiveName(), r.archive.Machine)
+			r.problems.add(n.lacksInstance() && len(r.archive.PoolLacks) > 0, r.archiveName(),
+				"it lacks %s, which shared storage needs; see %s#set-it-up", strings.Join(r.archive.PoolLacks, ", "), poolPage)
 		case n.isNew() && n.findings.Server != "" && n.facts.Machine == equipped[0].facts.Machine:
 			r.problems.add(n.findings.Server != equipped[0].findings.Server, n, "the host has another release of the server than %s", equipped[0].Name)
 		}

@@ -47,6 +47,7 @@ func (r *Rollout) decide() plan.Plan {
 	for _, s := range r.sites {
 		r.checkStoreSecrets(s)
 		p.checkSite(s)
+		p.growPool(s)
 		p.revive(s)
 		p.takeOver(s)
 		p.remove(s, where(s.leavers, func(l *node) bool { return s.find(l.Name) != nil }))
@@ -129,20 +130,23 @@ func (p *planner) checkSite(s *site) {
 		return
 	}
 	changes := regroups || len(changed)+len(stopped)+len(p.settingChanges(s)) > 0
-	p.problems.add(s.view.Held != "" && changes, s.Cluster, "%s", s.view.Held)
+	startsPool := s.view.Stopped && s.growsPool()
+	p.problems.add(s.view.Held != "" && changes && !startsPool, s.Cluster, "%s", s.view.Held)
 	for _, n := range changed {
 		manager := s.view.Members[n.Name].Version
 		p.problems.add(s.runsElsewhere(n), n, "its manager does not run in the unit gausskit-member, so it cannot be replaced; see docs/deploy/run-a-member.md#systemd")
 		p.problems.add(!n.facts.Installed && isNewer(manager), n, "it runs gausskit %s, which is newer than this command", manager)
 	}
 	for _, n := range s.established() {
-		if why := obstacle(s.view, n); why != "" && n.facts.Active {
+		if why := obstacle(s.view, n); why != "" && n.facts.Active && !s.view.Stopped {
 			p.note("warning: %s. Other members are changed only while it is healthy; to drop it, remove it from the file", why)
 		}
 	}
-	sharesStorage := s.established()[0].current()["storage.dssHome"] != ""
+	if s.view.Stopped && !changes {
+		p.note("warning: %s is stopped; gausskit start starts it", s.Cluster)
+	}
+	p.checkPool(s)
 	needsCopy := slices.ContainsFunc(joiners, func(n *node) bool { return !n.Witness && !n.findings.HasData })
-	p.problems.add(sharesStorage && needsCopy, s.Cluster, "a cluster on shared storage cannot get more members than it was created with")
 	p.problems.add(needsCopy && !slices.ContainsFunc(s.established(), hasDatabase), s.Cluster, "one member with the database must stay until the new ones have it")
 	p.problems.add(s.view.Shadow && len(s.leavers) > 0, s.Cluster, "members can be removed only after the take-over")
 	p.checkLeavers(s)
@@ -168,6 +172,13 @@ func (p *planner) checkLeavers(s *site) {
 	standbys := len(where(s.nodes, hasDatabase)) - 1
 	p.problems.add(len(s.leavers) > 0 && k > standbys && settings["settings.durability.degrade"] == "", s.Cluster,
 		"commits wait for %d standbys, but only %d would remain; lower settings.durability.k", k, standbys)
+
+	// A member that keeps its name leaves before its new host has a copy.
+	moved := where(s.leavers, func(l *node) bool { return s.find(l.Name) != nil && s.view.Members[l.Name].Serving })
+	k, _ = strconv.Atoi(s.view.Settings["settings.durability.k"])
+	standbys = len(where(s.established(), hasDatabase)) + len(where(s.leavers, func(l *node) bool { return s.view.Members[l.Name].Serving })) - len(moved) - 1
+	p.problems.add(len(moved) > 0 && k > standbys && s.view.Settings["settings.durability.degrade"] == "", s.Cluster,
+		"commits would wait until the new hosts of %s have the database; move fewer members in one run, or give the new hosts new names", names(moved))
 }
 
 // hostsItsMember reports whether a leaver's host can be reached, and has not been given to another member.
@@ -271,6 +282,9 @@ func (p *planner) describeCreation(s *site) {
 			p.note("The database %s gets the compatibility mode %s (%s). It cannot be changed later; for another, set compatibility now.",
 				name, modes[name], dialects[modes[name]])
 		}
+	}
+	if p.file.XML != nil && p.file.DCF && !s.exists() {
+		p.note("warning: the XML file's dcf_config is not used; every node of the DCF group gets a vote and the port %d", dcfPort)
 	}
 	bySize := map[string][]*node{}
 	for _, n := range where(s.nodes, func(n *node) bool { return n.isNew() && len(n.sized) > 0 }) {

@@ -240,6 +240,16 @@ func (r *Rollout) describeKind(actual map[*node]keys.Keys) {
 	slices.Sort(f.Tablespaces)
 	f.Tablespaces = slices.Compact(f.Tablespaces)
 	r.sites[0].Keys = first.Only("store.endpoints")
+	pool := members[0].facts.Pool
+	if pool != nil && !slices.ContainsFunc(members, func(n *node) bool { return actual[n]["dataDir"] != first["dataDir"] }) {
+		f.Volumes = pool.Volumes
+		if first.Text("dataDir") != member.DefaultDataDir {
+			r.sites[0].Keys["dataDir"] = first["dataDir"]
+		}
+		if pool.Programs != defaultPrograms {
+			r.sites[0].Keys.Set("server.programs", pool.Programs)
+		}
+	}
 	if !slices.ContainsFunc(members, func(n *node) bool { return len(actual[n].Only("fence").Changes(first.Only("fence"))) > 0 }) {
 		maps.Copy(r.sites[0].Keys, first.Only("fence"))
 	}

@@ -124,6 +124,7 @@ func (l *lab) files() (all []string) {
 const (
 	bucket = "backupRepository: {location: 's3://b/p', retention: 14d, s3: {accessKey: {file: s3-key}, secretKey: {file: s3-key}}}"
 	three  = "m1 m2 m3"
+	volume = "volumes: [/dev/sdb]"
 )
 
 type change struct {
@@ -135,11 +136,25 @@ type change struct {
 
 func changes() []change {
 	south := "secondSite: {cluster: south, hosts: " + hostList("s4 s5") + "}"
+	stop := func(l *lab) { l.Stop("orders") }
 	return []change{
 		{name: "create", to: gauss(three, "tls: true"), has: "shared_buffers: 8192MB"},
 		{name: "create a pair with a witness", to: postgres("m1 m2 w3"), has: "degrade: 5s"},
 		{name: "create a group", to: gauss(three, "dcf: true"), has: "arbitration: dcf"},
-		{name: "create on shared storage", to: gauss(three, "volumes: [/dev/sdb]"), has: "dssHome:"},
+		{name: "create on shared storage", to: gauss(three, volume), has: "dssHome:"},
+		{
+			name: "add on shared storage", from: gauss("m1 m2 w3", volume), to: gauss("m4 m1 m2 w3", volume), before: stop,
+			steps: "prepare m4; create the instance of m4; list the instances on m1; list the instances on m2; start orders; " +
+				"update m2; update w3; update m1; add m4; check orders",
+		},
+		{name: "replace on shared storage", from: gauss(three, volume), to: gauss("m1 m2@4 m3", volume), before: stop},
+		{
+			name: "replace a lost host on shared storage", from: gauss(three, volume, "dataDir: /srv/db"), to: gauss("m1 m2 m4", volume, "dataDir: /srv/db"),
+			before: func(l *lab) {
+				l.PowerOff(address(3))
+				stop(l)
+			},
+		},
 		{name: "create two sites", to: gauss("m1 m2 w3", south, "tls: true"), has: "standbyOf:"},
 		{name: "add a site", from: postgres(three), to: postgres(three, south), has: "standbyOf:"},
 		{name: "add", from: gauss(three), to: gauss("m1 m2 m3 m4"), steps: "prepare m4; update m2; update m3; update m1; add m4; check orders"},
@@ -251,6 +266,29 @@ func TestGrowingAPairChangesItsDurability(t *testing.T) {
 	if p := l.apply(gauss("m1 m2 m4")); !strings.Contains(p.String(), want) {
 		t.Errorf("the plan lacks %q:\n%s", want, p)
 	}
+}
+
+func TestPoolGrowsOnlyWhileStopped(t *testing.T) {
+	l := newLab(t)
+	l.apply(gauss(three, volume))
+	f, err := rollout.Export(t.Context(), address(1), l.options)
+	testkit.Must(t, err)
+	if !slices.Equal(f.Volumes, []string{"/dev/sdb"}) {
+		t.Errorf("the exported volumes = %q, want /dev/sdb", f.Volumes)
+	}
+	l.refuses(gauss("m1 m2 m3 m4", volume), "ss_interconnect_url only at a start; run gausskit stop")
+	l.refuses(gauss("m1 m2 m3 m4", "volumes: [/dev/sdc]"), "its volumes are /dev/sdb")
+	l.Stop("orders")
+	l.refuses(gauss(three, volume, "log: {level: debug}"), "the cluster is stopped")
+	l.PowerOff(address(1))
+	l.refuses(gauss("m2 m3 m4", volume), "no dssserver runs on 10.0.0.1")
+}
+
+func TestMovesThatWouldBlockCommitsAreRefused(t *testing.T) {
+	l := newLab(t)
+	l.apply(gauss(three))
+	l.refuses(gauss("m1 m2@4 m3@5"), "commits would wait until the new hosts of m2, m3 have the database")
+	l.apply(gauss("m1 m4 m5"))
 }
 
 func TestPairWithDevicesGrows(t *testing.T) {

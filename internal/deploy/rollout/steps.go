@@ -279,7 +279,7 @@ func (p *planner) roll(verb string, config func(*node) keys.Keys) {
 		running := where(s.nodes, p.runs)
 		rank := func(n *node) int {
 			switch {
-			case n.facts.Active && !n.isNew() && obstacle(s.view, n) != "": // the change may be the repair
+			case n.facts.Active && !n.isNew() && !s.view.Stopped && obstacle(s.view, n) != "": // the change may be the repair
 				return 0
 			case n.Name == s.view.Primary:
 				return 2
@@ -319,9 +319,8 @@ func (p *planner) restartServers(s *site, running []*node) {
 // start starts the new members: those of a new cluster at once, and others one at a time.
 func (p *planner) start(s *site) {
 	joiners := where(s.nodes, (*node).isNew)
-	for _, n := range where(joiners, func(n *node) bool { return len(p.file.Volumes) > 0 && !n.Witness && n.current() == nil }) {
-		request := agent.Request{Op: agent.OpInstance, Draft: &agent.Draft{InitOptions: p.initOptions(n)}}
-		p.add("create the instance of", n, false, send("create the instance on "+strings.Join(p.file.Volumes, " and "), n, request))
+	if !s.exists() {
+		p.createInstances(s)
 	}
 	if members := s.established(); len(joiners) > 0 && len(s.leavers) > 0 && slices.ContainsFunc(members, hasDatabase) {
 		const what = "switch over, if the primary is about to leave" // it has not learnt of the new members

@@ -279,7 +279,17 @@ func (r *Rollout) needsOf(n *node) agent.Needs {
 	maps.Copy(files, n.current().Files())
 	needs.Files = slices.Sorted(maps.Keys(files))
 	if n.current() == nil && n.facts.Invalid == "" {
-		needs.Ports = r.portsOf(n, store != "")
+		needs.Ports = r.freePortsOf(n)
+	}
+	for _, other := range where(n.site.nodes, func(o *node) bool { return o != n && o.want != nil && (n.isNew() || o.isNew()) }) {
+		ports := other.storePorts()
+		if !n.Witness {
+			ports = append(r.serverPortsOf(other), ports...)
+		}
+		needs.Peers = append(needs.Peers, agent.Peer{Name: other.Name, Address: other.Address, Ports: ports})
+	}
+	if needs.New || len(n.current().Changes(want).Only("server.parameters")) > 0 {
+		needs.Config = want
 	}
 	if n.Witness {
 		return needs
@@ -298,6 +308,10 @@ func (r *Rollout) needsOf(n *node) agent.Needs {
 	if len(r.file.Volumes) > 0 {
 		needs.Programs = r.programsOf(n)
 	}
+	if n.lacksInstance() {
+		needs.Volumes = r.file.Volumes
+		needs.Formats = !n.site.exists() && n.facts.Record == nil && n == where(n.site.nodes, hasDatabase)[0]
+	}
 	location := want.Text("backupRepository.location")
 	if location == "" || (!needs.New && location == n.current().Text("backupRepository.location")) {
 		return needs
@@ -313,11 +327,9 @@ func (r *Rollout) needsOf(n *node) agent.Needs {
 	return needs
 }
 
-// portsOf returns the ports that must be free for a new member.
-func (r *Rollout) portsOf(n *node, hasStore bool) (ports []int) {
-	if hasStore {
-		ports = []int{control.DefaultPort, control.DefaultPort + 1, control.DefaultPort + 2}
-	}
+// freePortsOf returns the ports that must be free for a new member.
+func (r *Rollout) freePortsOf(n *node) []int {
+	ports := n.storePorts()
 	if n.Witness {
 		return ports
 	}
@@ -325,12 +337,37 @@ func (r *Rollout) portsOf(n *node, hasStore bool) (ports []int) {
 	if n.want.Is("shadow") { // its server runs
 		return ports
 	}
-	server := portOf(n.want.Text("address"))
+	return append(ports, r.serverPortsOf(n)...)
+}
+
+// storePorts returns the ports of a member's node of the embedded store.
+func (n *node) storePorts() []int {
+	if n.want["store.endpoints"] != "" {
+		return nil
+	}
+	first := control.DefaultPort
+	for _, text := range n.want.Texts("store.embedded.peers") {
+		if p, err := control.ParsePeer(text); err == nil && p.Name == n.Name {
+			first = p.Port
+		}
+	}
+	return []int{first, first + 1, first + 2}
+}
+
+// serverPortsOf returns the ports on which a member's servers accept those of the others.
+func (r *Rollout) serverPortsOf(n *node) []int {
+	ports := portOf(n.want.Text("address"))
+	if n.Witness || len(ports) == 0 {
+		return nil
+	}
 	if n.want.IsOpenGauss() {
-		server = append(server, server[0]+1) // for replication
+		ports = append(ports, ports[0]+1) // for replication
 	}
 	if r.file.DCF {
-		server = append(server, dcfPort)
+		ports = append(ports, dcfPort)
 	}
-	return append(ports, server...)
+	if len(r.file.Volumes) > 0 {
+		ports = append(ports, ports[0]+10, ports[0]+20) // for DSS and DMS
+	}
+	return ports
 }
