@@ -6,7 +6,6 @@
 package deploy_test
 
 import (
-	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -30,9 +29,7 @@ func TestBareHostsSurviveReboots(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			l := newLab(t, c.engine, 3)
 			l.describe(c.members, c.line, "tablespaces: [/data/ts1]")
-			began := time.Now()
-			out := l.expect(0, "apply cluster.yaml --yes", "4.0 GiB of memory", "shared_buffers 1024MB")
-			t.Logf("the command took %.1f s besides waiting for the servers", time.Since(began).Seconds()-secondOf(out, "check")+secondOf(out, "wait for"))
+			l.expect(0, "apply cluster.yaml --yes", "4.0 GiB of memory", "shared_buffers 1024MB")
 			first := l.hosts[0]
 			l.startWriter(3)
 			if got := l.on(first, "gausskit sql 'SHOW shared_buffers' -- -At"); got != "1GB" {
@@ -57,13 +54,6 @@ func TestBareHostsSurviveReboots(t *testing.T) {
 			l.expect(0, "apply cluster.yaml", "nothing to do")
 		})
 	}
-}
-
-// secondOf returns the time at which the command has begun a step.
-func secondOf(output, step string) (second float64) {
-	before, _, _ := strings.Cut(output, " s  "+step)
-	_, _ = fmt.Sscan(before[strings.LastIndex(before, "\n"):], &second) // it is only logged
-	return second
 }
 
 func TestSudoWithAPassword(t *testing.T) {
@@ -138,15 +128,11 @@ func TestChangesUnderAWriter(t *testing.T) {
 		l.setUpByHand()
 		l.startWriter(4)
 		first := l.hosts[0]
-		l.on(first, "gausskit switchover --yes")
-		l.awaitHealth(first)
-		switchover := l.verify("a switchover")
+		switchover := l.switchoverGap()
 		step := func(what string, parts ...string) {
 			l.Helper()
 			l.apply(parts...)
-			if gap := l.verify(what); gap > switchover+time.Second { // a single switchover is a noisy measure
-				l.Errorf("%s blocked writes for %v, want at most the %v of a switchover", what, gap, switchover)
-			}
+			l.verifyWithin(switchover, what)
 		}
 
 		l.write(l.path("cluster.yaml"), l.expect(0, "export 10.0.0.12"), 0o644)
@@ -174,12 +160,15 @@ func TestChangesUnderAWriter(t *testing.T) {
 		}
 
 		l.add("backupRepository: {location: /mnt/backup, retention: 14d}")
-		step("backups", "backupRepository.location: (not set) -> /mnt/backup")
+		l.apply("backupRepository.location: (not set) -> /mnt/backup")
+		gap := l.verify("backups")
 		testkit.Await(l, 3*time.Minute, "the first backup", func() bool {
 			out, _ := l.try(first, "gausskit backup list") // it fails until then
 			return strings.Contains(out, " full")
 		})
-		l.verify("the first backup")
+		l.verifyWithin(switchover, "the first backup")
+		// From now on, PostgreSQL consults the archive in every promotion, including the one of that run.
+		l.checkGap("backups", gap, l.switchoverGap())
 	})
 }
 
@@ -238,13 +227,24 @@ func TestGroupGrowsAndShrinks(t *testing.T) {
 	l.describe("m1 m2 m3", "dcf: true")
 	l.apply()
 	l.startWriter(4)
+	switchover := l.switchoverGap()
+	first := l.hosts[0]
+	const server = "head -n 1 /var/lib/gausskit/data/postmaster.pid"
+	before := l.on(first, server)
 	l.describe("m1 m2 m3 m4", "dcf: true")
 	l.apply("give it a vote")
-	l.verify("a fourth node")
-	l.describe("m2 m3 m4", "dcf: true")
-	l.apply("remove it from the DCF group")
-	l.verify("the removal of the first node")
-	l.awaitHealth(l.hosts[3])
+	l.verifyWithin(switchover, "a fourth node")
+	if after := l.on(first, server); after != before {
+		t.Errorf("the server of m1 has the process ID %s, want %s as before", after, before)
+	}
+	remaining := strings.Replace("m1 m2 m3 m4", l.primary(first), "", 1)
+	l.describe(remaining, "dcf: true")
+	l.apply("remove it from the DCF group", "switching over")
+	l.verifyWithin(switchover, "the removal of the leader")
+	staying := l.hosts[strings.TrimSpace(remaining)[1]-'1']
+	l.reboot(staying)
+	l.awaitHealth(staying)
+	l.verify("a reboot with the new list of nodes")
 }
 
 func TestKilledRunsComplete(t *testing.T) {
@@ -266,10 +266,12 @@ func TestMistakesChangeNothing(t *testing.T) {
 	l.on(l.hosts[0], "mkdir -p /var/lib/gausskit/data; echo 9.2 >/var/lib/gausskit/data/PG_VERSION")
 	l.on(l.hosts[1], "mkdir /var/lib/gausskit; mount -t tmpfs -o size=50m none /var/lib/gausskit; rm /lib/*/libaio.so.1*; ldconfig")
 	l.on(l.hosts[2], "systemd-run --socket-property=ListenStream=5432 true")
+	l.on(l.hosts[2], "ip rule add to 10.0.0.11 ipproto 6 dport 7380 prohibit")
 	l.on(l.hosts[3], "rm /etc/sudoers.d/admin")
 	l.describe("m1 m2 m3 m4 m9", "backupRepository: {location: /mnt/typo, retention: 14d}")
 	l.expect(3, "apply cluster.yaml --yes", "m1 (10.0.0.11): /var/lib/gausskit/data has the data of another cluster", "m2 (10.0.0.12): the disk of",
-		"libaio.so.1", "m3 (10.0.0.13): port 5432 is in use", "m4 (10.0.0.14): sudo asks for a password", "m9 (10.0.0.19): ssh:", "/mnt/typo does not exist")
+		"libaio.so.1", "m3 (10.0.0.13): port 5432 is in use", "m4 (10.0.0.14): sudo asks for a password", "m9 (10.0.0.19): ssh:", "/mnt/typo does not exist",
+		"m3 (10.0.0.13): cannot reach m1 (10.0.0.11) on port 7380:")
 	l.describe("m3")
 	l.expect(3, "apply cluster.yaml --yes --archive damaged.tar.gz", "damaged.tar.gz is damaged")
 
@@ -283,6 +285,8 @@ func TestMistakesChangeNothing(t *testing.T) {
 	l.expect(3, "apply cluster.yaml --yes", "ssh reaches the same host as for another entry")
 	l.describe("m3", "tsl: true")
 	l.expect(2, "apply cluster.yaml --yes", "tsl: no such key; did you mean tls?")
+	l.describe("m3", "server: {parameters: {shared_bufers: 1GB, shared_buffers: 4 megs}}")
+	l.expect(2, "apply cluster.yaml --yes", "server.parameters.shared_bufers: not a parameter", "server.parameters.shared_buffers:")
 	l.describe("m3")
 	l.write(l.path("known_hosts"), "10.0.0.* "+l.read(l.path("user-key.pub")), 0o600)
 	l.expect(3, "apply cluster.yaml --yes", "Host key verification failed")
@@ -357,18 +361,4 @@ func TestSecondSite(t *testing.T) {
 		l.write(l.path("cluster.yaml"), l.expect(0, "export 10.0.0.14", "secondSite:"), 0o644)
 		l.expect(0, "apply cluster.yaml", "nothing to do")
 	})
-}
-
-// TestRunWithoutChanges prints the time of such a run on nine hosts.
-func TestRunWithoutChanges(t *testing.T) {
-	l := newLab(t, "opengauss", 9)
-	l.describe("m1 m2 m3 m4 m5 m6 m7 m8 m9", "server: {parameters: {shared_buffers: 64MB, wal_buffers: 16MB, cstore_buffers: 16MB, max_connections: 30}}")
-	l.expect(0, "apply cluster.yaml --yes")
-	var times []string
-	for range 5 {
-		began := time.Now()
-		l.expect(0, "apply cluster.yaml", "nothing to do")
-		times = append(times, fmt.Sprintf("%.1f s", time.Since(began).Seconds()))
-	}
-	t.Log("runs without changes took", strings.Join(times, ", "))
 }

@@ -95,7 +95,7 @@ mount -t cgroup2 none /sys/fs/cgroup
 group=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/$3
 mkdir -p "$group"
 sh -c 'echo $$ >"$1/cgroup.procs"; shift; exec "$@"' sh "$group" systemd-nspawn -q -b -D "$2/root" -M "$3" --register=no --keep-unit \
-	--network-bridge=hosts --bind "$4:/mnt/backup" --rlimit=RLIMIT_NOFILE=1024:$(ulimit -Hn) --console=passive --resolv-conf=off --link-journal=no &
+	--capability=CAP_SYS_RAWIO --network-bridge=hosts --bind "$4:/mnt/backup" --rlimit=RLIMIT_NOFILE=1024:$(ulimit -Hn) --console=passive --resolv-conf=off --link-journal=no &
 echo $! >"$2/pid"
 wait $! || true
 find "$group" -depth -type d -exec rmdir {} +`

@@ -26,6 +26,9 @@ import (
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
+// clock is the format of times in the log.
+const clock = "15:04:05.000"
+
 // lab has bare hosts, and the machine on which the command runs.
 type lab struct {
 	*testing.T
@@ -85,7 +88,7 @@ func (l *lab) expect(code int, line string, parts ...string) string {
 	l.Helper()
 	cmd, began := l.command(strings.Fields(line)...), time.Now()
 	out, _ := cmd.CombinedOutput() // the exit code is checked
-	l.Logf("gausskit %s (%.1f s)\n%s", line, time.Since(began).Seconds(), out)
+	l.Logf("%s: gausskit %s (%.1f s)\n%s", began.Format(clock), line, time.Since(began).Seconds(), out)
 	if got := cmd.ProcessState.ExitCode(); got != code {
 		l.Fatalf("gausskit %s exited with %d, want %d", line, got, code)
 	}
@@ -168,6 +171,8 @@ func (l *lab) startWriter(hosts int) {
 		if _, err = conn.Exec(ctx, "INSERT INTO app.items VALUES ($1)", l.writers.Key(n)); err != nil {
 			_ = conn.Close(ctx) // it is replaced
 			conn = nil
+		} else if gap := l.writers.Silence(); gap > time.Second/4 && gap != rowtest.Forever {
+			l.Logf("%s: writes resumed after %v", time.Now().Format(clock), gap.Round(time.Millisecond))
 		}
 		return err
 	})
@@ -198,4 +203,29 @@ func (l *lab) verify(after string) time.Duration {
 	gap := l.writers.Gap()
 	l.Logf("after %s: %d rows, none lost; longest gap %v", after, len(acknowledged), gap.Round(time.Millisecond))
 	return gap
+}
+
+// switchoverGap returns the longest gap in writes of three switchovers.
+func (l *lab) switchoverGap() (longest time.Duration) {
+	l.Helper()
+	for range 3 {
+		l.on(l.hosts[0], "gausskit switchover --yes")
+		l.awaitHealth(l.hosts[0])
+		longest = max(longest, l.verify("a switchover"))
+	}
+	return longest
+}
+
+// verifyWithin is like verify, and compares the gap with that of a switchover.
+func (l *lab) verifyWithin(switchover time.Duration, after string) {
+	l.Helper()
+	l.checkGap(after, l.verify(after), switchover)
+}
+
+// checkGap allows half as much again, because switchovers differ by that much.
+func (l *lab) checkGap(change string, gap, switchover time.Duration) {
+	l.Helper()
+	if gap > switchover*3/2 {
+		l.Errorf("%s blocked writes for %v, want about the %v of a switchover at most", change, gap, switchover)
+	}
 }
