@@ -111,7 +111,7 @@ func describe(s *ha.ClusterStatus, v *agent.View) {
 		host, _, _ := net.SplitHostPort(status.Address) // it may not have reported
 		current := m.Alive && !m.Stale
 		confirms := status.Streaming && !status.Group.CatchingUp // until then, a DCF group needs its other followers
-		follows := confirms || status.Group.Role == ha.GroupLogger || (s.Settings.Arbitration == ha.ArbitrationStorage && status.State == ha.StateStandby)
+		follows := confirms || status.Group.Role == ha.GroupLogger
 		serves := follows || (m.Name == s.Primary && s.Writable)
 		one := agent.Member{
 			Host: host, Instance: status.Instance, Version: status.ManagerVersion, Alive: m.Alive, Passive: status.Group.Role == ha.GroupPassive,

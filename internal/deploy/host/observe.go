@@ -23,7 +23,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/internal/deploy/agent"
 	"github.com/gausskit/gausskit/internal/deploy/archive"
 	"github.com/gausskit/gausskit/internal/deploy/keys"
@@ -174,19 +173,14 @@ func inspect(ctx context.Context, n agent.Needs) agent.Findings {
 	return i.Findings
 }
 
-// rejectedParameters returns the mistakes that "gausskit member --check" would find in server.parameters. It has no
-// opinion on those of a PostgreSQL that is not installed yet.
+// rejectedParameters returns the mistakes that "gausskit member --check" would find in server.parameters. Until the
+// server is installed, that check knows only the names of openGauss's.
 func rejectedParameters(k keys.Keys) map[string]string {
 	c, err := k.Config()
 	if err != nil || c.Witness {
 		return nil
 	}
 	rejected := map[string]string{}
-	for name, value := range c.Server.Parameters { // without an installation, the check below reads only the names
-		if p, ok := conf.ParamByName(name); ok && k.IsOpenGauss() && p.Check(value) != nil {
-			rejected["server.parameters."+name] = p.Check(value).Error()
-		}
-	}
 	err = c.Check()
 	all := []error{err}
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
