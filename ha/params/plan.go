@@ -257,9 +257,10 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 	}
 	p.Risks = append(p.Risks, hiddenInCluster(r.Current.Access, p.After.Access)...)
 	if p.Restart && len(p.Order) > 0 {
-		risk(slices.Contains(p.Order, s.Primary),
-			"writes are blocked while the primary, %s, restarts; if that takes too long, a failover empties unlogged tables", s.Primary)
 		d, replicates := s.Settings.Durability, s.Settings.Arbitration == ha.ArbitrationGrant
+		risk(slices.Contains(p.Order, s.Primary) && replicates,
+			"writes are blocked while the primary, %s, restarts; if that takes too long, a failover empties unlogged tables", s.Primary)
+		risk(slices.Contains(p.Order, s.Primary) && !replicates, "writes are blocked during a switchover, which precedes the restart of %s", s.Primary)
 		risk(slices.Contains(p.Order, s.Primary) && replicates && (d.K == 0 || d.Degrade != 0), "%s", cause.UnreplicatedCommits)
 		risk(streaming > 0 && streaming <= s.Settings.Durability.K, "writes are blocked while a standby restarts, because too few other standbys can confirm them")
 	}
