@@ -59,8 +59,7 @@ func (mc *managedConfig) pendingRestart(ctx context.Context, pid int) ([]string,
 	if len(all) != 1 {
 		return nil, fmt.Errorf("%w: pg_settings: unexpected number of results (%d)", ErrFormat, len(all))
 	}
-	next := c.Effective()
-	maps.Copy(next, own)
+	next := mc.atNextStart(c, own)
 	k.names = waiting(next, all[0])
 	k.pid = pid
 	k.files = files
@@ -70,6 +69,22 @@ func (mc *managedConfig) pendingRestart(ctx context.Context, pid int) ([]string,
 	mode, _ := gsconf.StandbyMode(c)
 	k.theirs = mode != ""
 	return k.names, k.err
+}
+
+// atNextStart returns the settings that a start would give the server. The own argument is the result of rewritten.
+func (mc *managedConfig) atNextStart(c *conf.Config, own map[string]string) conf.Settings {
+	if own == nil {
+		return c.Effective()
+	}
+	if f, err := mc.conf.Open(); err == nil { // the leader's file may still set a parameter that this member has dropped
+		gsconf.EndOverrides(f, own, nil)
+		if edited, _ := gsconf.WithIncludes(f); edited != nil {
+			c = edited
+		}
+	}
+	next := c.Effective()
+	maps.Copy(next, own)
+	return next
 }
 
 // rewritten returns the values that the next start writes over those in the file, on a member of a DCF group.
