@@ -40,10 +40,12 @@ func (r *initialReplay) advances(pid int, segment string, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if pid != r.pid {
-		if r.patience *= 2; !r.givenUp {
+		r.patience *= 2
+		if !r.givenUp {
 			r.patience = firstReplayPatience
 		}
-		r.pid, r.segment, r.since = pid, segment, now
+		r.pid = pid
+		r.segment, r.since = segment, now
 	}
 	if segment > r.segment {
 		r.segment, r.since = segment, now
