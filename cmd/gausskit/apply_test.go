@@ -37,7 +37,7 @@ func TestApplyExportAndUninstall(t *testing.T) {
 	expect(exitRefused, "apply FILE", "not confirmed")
 	expect(exitRefused, "export 10.0.0.11", "has no /etc/gausskit/member.yaml")
 	hosts.CrashAfter(30)
-	expect(exitFailed, "apply FILE --yes", "To continue, run the command again")
+	expect(exitFailed, "apply FILE --yes", "To continue, remove the cause and run the command again")
 	expect(exitDone, "apply FILE --yes", "done in")
 	expect(exitDone, "apply FILE", "nothing to do")
 	expect(exitDone, "export admin@10.0.0.12", "sshUser: admin compatibility: PG tls: true hosts: - {name: m1, address: 10.0.0.11}")

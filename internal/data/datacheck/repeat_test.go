@@ -49,7 +49,7 @@ func TestDamagedIndexIsALastResortUntilItIsRebuilt(t *testing.T) {
 			c.leaderless = true
 		})
 		c.m2.want("failed unfit", "")
-		c.m2.want("failed", "REINDEX")
+		c.m2.want("failed", "the index public.t_key must be rebuilt")
 		c.m3.want("failed unfit nosync", "")
 		c.m2.repair()
 		c.m2.want("passed", "")
