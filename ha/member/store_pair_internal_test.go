@@ -6,12 +6,15 @@ package member
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -35,6 +38,10 @@ type fakePair struct {
 	wait      pair.Seal
 	shadow    bool   // the manager is not in charge; never changed
 	onCall    func() // during a call of the device of m1
+	requests  int    // to continue or to start
+	nodeErr   error  // the answer to those
+	revokes   int
+	revokeErr error // the store's answer
 }
 
 func (f *fakePair) with(do func()) {
@@ -56,16 +63,46 @@ func (f *fakePair) Probe(context.Context, pair.View) (r pair.Report, _ error) {
 	return r, nil
 }
 
-func (f *fakePair) Continue(_ context.Context, seal pair.Seal) error {
-	f.with(func() { f.alone = seal == 7 })
-	return nil
+func (f *fakePair) Continue(_ context.Context, seal pair.Seal) (err error) {
+	f.with(func() {
+		f.requests++
+		f.alone, err = seal == 7 && f.nodeErr == nil, f.nodeErr
+	})
+	return err
 }
 
-func (*fakePair) Start(context.Context, pair.Seal) error { return errors.New("the node does not wait") }
+func (f *fakePair) Start(_ context.Context, seal pair.Seal) (err error) {
+	f.with(func() {
+		f.requests++
+		if seal == 0 || seal != f.wait {
+			err = errors.New("the node does not wait")
+			return
+		}
+		f.wait = 0
+	})
+	return err
+}
 
-func (f *fakePair) Disarm(context.Context) error {
-	f.with(func() { f.disarmed = true })
-	return nil
+// pairStore fails to revoke a lease while the fake has an error for that.
+type pairStore struct {
+	dcs.Store
+	f *fakePair
+}
+
+func (s pairStore) Revoke(ctx context.Context, lease dcs.LeaseID) (err error) {
+	s.f.with(func() {
+		s.f.revokes++
+		err = s.f.revokeErr
+	})
+	if err != nil {
+		return err
+	}
+	return s.Store.Revoke(ctx, lease)
+}
+
+func (f *fakePair) Disarm(context.Context) (err error) {
+	f.with(func() { f.disarmed, err = true, f.nodeErr })
+	return err
 }
 
 func (*fakePair) Level() ha.FenceLevel { return ha.FenceDevice }
@@ -119,7 +156,7 @@ func runStandbySurvivor(t *testing.T, f *fakePair, node *fakeNode) *survivor {
 		{Key: "orders/state/members/m2", Value: []byte(`{"data":"` + ha.DataPresent.String() + `"}`)},
 	}})
 	testkit.Must(t, err)
-	return runSurvivorOn(t, store, f, node)
+	return runSurvivorOn(t, pairStore{store, f}, f, node)
 }
 
 func runSurvivorOn(t *testing.T, store dcs.Store, f *fakePair, node *fakeNode) *survivor {
@@ -286,4 +323,153 @@ func TestWaitInShadowModeEnds(t *testing.T) {
 			}
 		})
 	})
+}
+
+func TestHistorySaysWhetherThePowerOffWasRequested(t *testing.T) {
+	for name, c := range map[string]struct {
+		deviceErr error
+		offAfter  time.Duration // the standby's first request comes after 23 s
+		want      bool
+	}{
+		"the host was off":             {nil, time.Second, false},
+		"the request was confirmed":    {nil, 30 * time.Second, true},
+		"the request had no answer":    {errors.New("timeout"), 30 * time.Second, true},
+		"that request was long before": {errors.New("timeout"), 62 * time.Second, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := &fakePair{own: pair.PowerOn, deviceErr: c.deviceErr}
+			s := runStandbySurvivor(t, f, new(fakeNode))
+			f.with(func() { f.lostAt = time.Now() })
+			wait.For(t.Context(), c.offAfter)
+			f.with(func() { f.off, f.deviceErr = true, nil })
+			wait.For(t.Context(), 4*time.Second)
+			entries, err := poweroff.List(t.Context(), s.store, "orders")
+			testkit.Must(t, err)
+			if len(entries) != 1 || entries[0].Requested != c.want {
+				t.Errorf("%s: the history has %#v, want one entry that was requested: %t", name, entries, c.want)
+			}
+		})
+	}
+}
+
+func TestWaitingNodeStartsOnceTheOtherHostIsOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fakePair{own: pair.PowerOn, wait: 5}
+		s := runStandbySurvivor(t, f, new(fakeNode))
+		for want, off := range []bool{false, true} {
+			f.with(func() { f.off = off })
+			wait.For(t.Context(), 10*time.Second)
+			f.with(func() {
+				if f.requests != want || (f.wait == 0) != off {
+					t.Errorf("the other host is off: %t; the node got %d requests and waits for %d, want %d requests", off, f.requests, f.wait, want)
+				}
+			})
+		}
+		if s.history.isOff("m1") {
+			t.Error("the history has a power-off, want none from a node that has not seen the host fail")
+		}
+	})
+}
+
+func TestDisarmedNodeIsNotAskedToContinue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fakePair{own: pair.PowerOn, disarmed: true}
+		s := runStandbySurvivor(t, f, new(fakeNode))
+		f.with(func() { f.lostAt, f.off = time.Now(), true })
+		wait.For(t.Context(), time.Minute)
+		f.with(func() {
+			if f.requests != 0 || s.fencer.ended.Load() != nil {
+				t.Errorf("the node got %d requests, and a promotion may rely on %+v; want neither", f.requests, s.fencer.ended.Load())
+			}
+		})
+	})
+}
+
+func TestSessionEndsOnlyAfterTheNodeHasContinued(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fakePair{own: pair.PowerOn, nodeErr: errors.New("the seal is outdated"), revokeErr: dcs.ErrUnavailable}
+		s := runStandbySurvivor(t, f, new(fakeNode))
+		for _, step := range []struct {
+			name           string
+			change         func()
+			covered, alive bool
+		}{
+			{"the node refuses", func() { f.lostAt, f.off = time.Now(), true }, false, true},
+			{"the store is still starting", func() { f.nodeErr = nil }, true, true},
+			{"the store works", func() { f.revokeErr = nil }, true, false},
+		} {
+			f.with(step.change)
+			wait.For(t.Context(), 2*time.Second)
+			m := s.history.records.Load().Member("m1")
+			if covered, alive := s.fencer.ended.Load() != nil, m != nil && m.Alive(); covered != step.covered || alive != step.alive {
+				t.Errorf("%s: a promotion is covered: %t, and the session lives: %t; want %t and %t", step.name, covered, alive, step.covered, step.alive)
+			}
+		}
+		if entries, err := poweroff.List(t.Context(), s.store, "orders"); len(entries) != 1 || err != nil {
+			t.Errorf("after several attempts, the history has %#v, %v; want one entry", entries, err)
+		}
+	})
+}
+
+// oneAttempt is a standby whose loop does not run, after the loss of the primary's host.
+type oneAttempt struct {
+	*survivor
+	f       *fakePair
+	records ha.Cluster
+	report  pair.Report
+}
+
+// outcome runs the attempt that the report asks for, and describes its effects.
+func (o *oneAttempt) outcome(t *testing.T) string {
+	core, logs := observer.New(zap.InfoLevel)
+	o.log, o.peer = zap.New(core), "m1"
+	o.local = o.f
+	o.history.records.Store(&o.records)
+	o.begin(t.Context(), o.report)
+	if o.attempt == nil {
+		return "no attempt"
+	}
+	<-o.attempt.done
+	text := fmt.Sprintf("succeeded %t, entries %d, revokes %d;", o.attempt.succeeded, len(o.history.unsaved), min(o.f.revokes, 2))
+	for _, line := range logs.All() {
+		text += " " + strings.Join(strings.Fields(line.Message)[:2], "-")
+	}
+	return text
+}
+
+func TestEffectsOfOneAttempt(t *testing.T) {
+	refused := errors.New("refused")
+	for name, c := range map[string]struct {
+		change func(*oneAttempt)
+		want   string
+	}{
+		"the host is off":        {func(*oneAttempt) {}, "succeeded true, entries 1, revokes 1; the-device"},
+		"the device must rest":   {func(o *oneAttempt) { o.restUntil = time.Now().Add(time.Second) }, "no attempt"},
+		"asynchronous commits":   {func(o *oneAttempt) { o.records.Settings.Durability.K = 0 }, "succeeded true, entries 1, revokes 0; the-device"},
+		"the store stays down":   {func(o *oneAttempt) { o.f.revokeErr = refused }, "succeeded true, entries 1, revokes 2; the-device"},
+		"the node refuses":       {func(o *oneAttempt) { o.f.nodeErr = refused }, "succeeded false, entries 1, revokes 0; the-device cannot-run"},
+		"this host is cut off":   {func(o *oneAttempt) { o.f.own = pair.PowerOff }, "succeeded false, entries 1, revokes 0;"},
+		"the node stays armed":   {func(o *oneAttempt) { o.f.own, o.f.nodeErr = pair.PowerOff, refused }, "succeeded false, entries 1, revokes 0; cannot-disarm"},
+		"cancelled in a call":    {func(o *oneAttempt) { o.f.onCall = func() { o.attempt.cancel() } }, "succeeded false, entries 1, revokes 0;"},
+		"the seal was noted":     {func(o *oneAttempt) { o.noted = 7 }, "succeeded true, entries 0, revokes 1; the-device"},
+		"no seal, after another": {func(o *oneAttempt) { o.noted, o.report = 6, pair.Report{} }, "succeeded false, entries 0, revokes 0;"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			store := memory.New()
+			defer store.Close()
+			lease, err := store.Grant(t.Context(), time.Hour)
+			testkit.Must(t, err)
+			o := &oneAttempt{f: &fakePair{off: true, own: pair.PowerOn}, report: pair.Report{Armed: true, Seal: 7}}
+			o.survivor = newSurvivor(fixedConfig(&Config{Name: "m2"}), o.f, pairStore{store, o.f}, nil, zap.NewNop())
+			o.records = ha.Cluster{Reign: ha.Reign{Term: 3, Holder: "m1"}, Members: []ha.Member{{Name: "m1", SessionRev: 1, Lease: lease}}}
+			o.records.Settings.Durability.K = 1
+			c.change(o)
+			if got := o.outcome(t); got != c.want {
+				t.Errorf("%s: the outcome is %q, want %q", name, got, c.want)
+			}
+			if len(o.history.unsaved) > 0 && o.noted != o.report.Seal {
+				t.Errorf("%s: the noted seal is %d, want %d, so that no further attempt adds an entry", name, o.noted, o.report.Seal)
+			}
+		})
+	}
 }
