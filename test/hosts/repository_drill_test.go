@@ -10,6 +10,7 @@ import (
 	"flag"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -37,7 +38,7 @@ type repositoryDrill struct {
 	pending   *drillRestore // runs on the spare host during the next events
 	due       time.Time     // when the present event should end, by -event-time
 
-	restores, toATime, omitted, powerLosses, blackouts int
+	restores, toATime, omitted, gaps, powerLosses, blackouts int
 }
 
 // drillRestore is what a restore must yield.
@@ -45,6 +46,7 @@ type drillRestore struct {
 	repository string
 	upTo       time.Time
 	lastRow    int64 // 0 for a restore to the end of the archive
+	logStart   int   // in the log of the spare host
 }
 
 func TestRepositoryDrill(t *testing.T) {
@@ -136,8 +138,8 @@ func (d *repositoryDrill) play(events []drillEvent) {
 	if backups := d.backups(); !slices.ContainsFunc(backups, func(b member.StoredBackup) bool { return b.Label == first }) {
 		d.Errorf("the backups are %v, want %s among them, which is within the retention period", backups, first)
 	}
-	d.Logf("%d events, with %d power losses of the primary and %d of everything; %d restores, %d of them to a time; %d omitted",
-		len(events), d.powerLosses, d.blackouts, d.restores, d.toATime, d.omitted)
+	d.Logf("%d events, with %d power losses of the primary and %d of everything; %d restores, %d of them to a time and %d up to a gap; %d omitted",
+		len(events), d.powerLosses, d.blackouts, d.restores, d.toATime, d.gaps, d.omitted)
 }
 
 func (d *repositoryDrill) loseShare(h *host) {
@@ -217,7 +219,7 @@ func (d *repositoryDrill) judge(point time.Time) {
 		d.Fatalf("the check passes with the recovery point %v, which is %v old\n%s", point, age, d.Explain())
 	}
 	d.Note("the check passes, and the recovery point is %v old", age.Round(time.Millisecond))
-	if late := *eventTime > 0 && time.Now().After(d.due); late && d.pending != nil && !d.says(d.spare, "/primary") {
+	if late := *eventTime > 0 && time.Now().After(d.due); late && d.pending != nil && !d.hasEnded(d.pending) {
 		d.Note("omitted a restore, because the previous one still runs")
 		d.omitted++
 		return
@@ -225,7 +227,7 @@ func (d *repositoryDrill) judge(point time.Time) {
 	frozen := d.freeze()
 	d.finishRestore()
 	d.restores++
-	d.pending = &drillRestore{repository: frozen, upTo: point}
+	d.pending = &drillRestore{repository: frozen, upTo: point, logStart: len(d.spareLog())}
 	d.prepareSpare(frozen, "")
 	if target, row := d.chooseTarget(point); row != 0 {
 		d.toATime++
@@ -261,10 +263,44 @@ func (d *repositoryDrill) finishRestore() {
 		return
 	}
 	d.pending = nil
+	d.Until("the end of the restore", func() bool { return d.hasEnded(want) })
+	if refusal := d.refusalOf(want); refusal != "" {
+		d.acceptGap(want, refusal)
+	}
 	if last := d.awaitRestored(want.upTo); want.lastRow != 0 && last != want.lastRow {
 		d.Fatalf("the restore to %v ends with row %d, want %d", want.upTo, last, want.lastRow)
 	}
 	d.CheckTablesOn(d.spare)
 	d.PowerOff(d.spare)
 	d.Must(os.RemoveAll(want.repository))
+}
+
+func (d *repositoryDrill) spareLog() string {
+	text, _ := os.ReadFile(d.spare.Log) // it is absent before the first restore
+	return string(text)
+}
+
+// refusalOf returns the error with which a restore has failed, or "".
+func (d *repositoryDrill) refusalOf(r *drillRestore) string {
+	return regexp.MustCompile(`cannot restore the backup: .*\n`).FindString(d.spareLog()[r.logStart:])
+}
+
+func (d *repositoryDrill) hasEnded(r *drillRestore) bool {
+	return d.says(d.spare, "/primary") || d.refusalOf(r) != ""
+}
+
+// acceptGap repeats a restore as its error advises. The result must still reach the recovery point.
+//
+// If a primary could not archive, its successor archives a new segment first, and fills the gap before it within seconds.
+// The status can pass during the one check that the alarm takes.
+func (d *repositoryDrill) acceptGap(r *drillRestore, refusal string) {
+	d.Helper()
+	advice := regexp.MustCompile(`acceptEnd: \w+/\w+`).FindString(refusal)
+	if advice == "" || r.lastRow != 0 {
+		d.Fatalf("the restore to %v has failed: %s", r.upTo, refusal)
+	}
+	d.Note("repeating the restore with %s, because: %s", advice, refusal)
+	d.gaps++
+	d.prepareSpare(r.repository, ", "+advice)
+	d.Boot(d.spare)
 }
