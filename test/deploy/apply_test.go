@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/deploy/agent"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/internal/version"
 	"github.com/gausskit/gausskit/test/fixture"
@@ -124,6 +125,7 @@ func (l *lab) primary(h *host) string {
 }
 
 func TestChangesUnderAWriter(t *testing.T) {
+	longtest.Timed(t)
 	eachEngine(t, 4, func(l *lab) {
 		l.setUpByHand()
 		l.startWriter(4)
@@ -223,6 +225,7 @@ func TestLostHostsAreReplaced(t *testing.T) {
 }
 
 func TestGroupGrowsAndShrinks(t *testing.T) {
+	longtest.Timed(t)
 	l := newLab(t, "opengauss", 4)
 	l.describe("m1 m2 m3", "dcf: true")
 	l.apply()
