@@ -268,7 +268,7 @@ func TestMistakesChangeNothing(t *testing.T) {
 	l.write(l.path("damaged.tar.gz"), whole[:len(whole)/2], 0o644)
 	l.on(l.hosts[0], "mkdir -p /var/lib/gausskit/data; echo 9.2 >/var/lib/gausskit/data/PG_VERSION")
 	l.on(l.hosts[1], "mkdir /var/lib/gausskit; mount -t tmpfs -o size=50m none /var/lib/gausskit; rm /lib/*/libaio.so.1*; ldconfig")
-	l.on(l.hosts[2], "systemd-run --socket-property=ListenStream=5432 true")
+	l.on(l.hosts[2], "systemd-run --socket-property=ListenStream=5432 sleep infinity") // the check of the ports connects to it
 	l.on(l.hosts[2], "ip rule add to 10.0.0.11 ipproto 6 dport 7380 prohibit")
 	l.on(l.hosts[3], "rm /etc/sudoers.d/admin")
 	l.describe("m1 m2 m3 m4 m9", "backupRepository: {location: /mnt/typo, retention: 14d}")
