@@ -89,8 +89,14 @@ func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 			problems, o.ProblemCode = append(problems, p.Text), p.Code
 		}
 	}
-	if err := mo.observeFiles(ctx, &o); err != nil {
+	queryTimedOut := srv.PID != 0 && ctx.Err() != nil
+	err = mo.observeFiles(ctx, &o)
+	switch {
+	case err == nil:
+	case !queryTimedOut:
 		problems = append(problems, err.Error())
+	case len(problems) == 0: // the files are not the cause
+		problems = append(problems, "the server does not respond while it starts or stops"+mo.startFailure())
 	}
 	// The state file's term lags behind a standby's position, which would look like diverged WAL.
 	if last := (ha.Observation{}); srv.PID != 0 && mo.seen.recall(srv.PID, &last) {

@@ -66,6 +66,7 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 		return err
 	}
 	e.db.managed.secureAudit(ctx, auditAtStart)
+	e.db.managed.keepConf()
 	mode, err := e.setRunMode(following)
 	if err != nil {
 		return err

@@ -232,6 +232,7 @@ func (la *launcher) launch(ctx context.Context, d duty, mode ha.StartMode) error
 	la.procs.Remember(pid)
 	la.roles.forgetKind()
 	la.log.Info("started the server", zap.Int("pid", pid), zap.Stringer("as", role), zap.String("upstream", string(d.upstream.Member)))
+	la.keepConf()
 	if err := la.awaitUp(ctx, begin, mode); err != nil {
 		return err
 	}

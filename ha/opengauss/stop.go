@@ -119,6 +119,7 @@ func (la *launcher) stop(ctx context.Context, how ha.StopMode) error {
 	if err := errors.Join(clearRequests(la.cfg.DataDir), la.procs.RemoveLockFiles()); err != nil {
 		la.log.Warn("cannot remove the lock files of the previous server process", zap.Error(err))
 	}
+	la.repairUnsyncedFiles() // each start and each build begins with a stop
 	return nil
 }
 

@@ -6,6 +6,7 @@ package gsconf
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -88,7 +89,13 @@ func (c *Files) Open() (*conf.File, error) { return conf.Open(c.Path()) }
 // Load reads postgresql.conf and the files that it includes; see [conf.Load].
 func (c *Files) Load() (*conf.Config, error) { return conf.Load(c.Path()) }
 
-// Edit changes postgresql.conf under the server's lock; see [conf.Edit].
+// Edit changes postgresql.conf under the server's lock; see [conf.Edit]. It refuses a file that has lost its content,
+// because a change would hide that loss from the next start, which restores the file.
 func (c *Files) Edit(ctx context.Context, edit func(*conf.File) error) error {
-	return conf.Edit(ctx, c.Path(), edit)
+	return conf.Edit(ctx, c.Path(), func(f *conf.File) error {
+		if _, err := os.Stat(c.Dir.RunPath(gsdata.StartedConf)); err == nil && f.String() == "" {
+			return fmt.Errorf("%w: %s is empty", conf.ErrChanged, c.Path())
+		}
+		return edit(f)
+	})
 }

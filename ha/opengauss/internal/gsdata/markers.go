@@ -23,6 +23,9 @@ const BrokenMarker = engine.IncompleteMarker
 // ClaimFile is the file in the run directory that a manager locks.
 const ClaimFile = "claim"
 
+// StartedConf is a file in the run directory with the postgresql.conf of the last start.
+const StartedConf = "last-start.conf"
+
 // InitMark is the content of BrokenMarker while a new database is being created.
 const InitMark = "initialisation"
 
