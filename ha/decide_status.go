@@ -40,7 +40,7 @@ func (d *decider) status() MemberStatus {
 		st.Problem += earlierAttempt
 	}
 	st.StoreVoters = StoreVoters{Fences: d.in.View.StoreVoters.Fences, FenceTimeout: d.in.View.StoreVoters.FenceTimeout}
-	if oneOf(d.state, StatePrimary, StateLeading) { // a change of a standby's status would restart an election
+	if oneOf(d.state, StatePrimary, StateLeading, StateMainStandby) { // a change of a standby's status would restart an election
 		st.StoreVoters = d.in.View.StoreVoters
 	}
 	st.Reached = d.wal.unshownReached()

@@ -29,6 +29,7 @@ type StoreVoters struct {
 // voter on a member's host has that member's name. The [FailoverForecast] then considers that the loss of the primary's
 // host also loses a voter. No decision depends on the report. Package ha/member calls it for the embedded store.
 //
+// A name that is only in down is a former voter that should return, such as a witness after a recovery of the store.
 // SetStoreVoters never blocks, and repeating a call has no effect.
 func (n *Node) SetStoreVoters(all, down []MemberID) {
 	join := func(names []MemberID) string {
@@ -85,6 +86,9 @@ func (v StoreVoters) without(primary MemberID) *FailoverForecast {
 		return nil
 	}
 	text := fmt.Sprintf("without the host of %s, the store would have %d of its %d voters, and no majority", primary, len(left), len(all))
+	if dropped := slices.DeleteFunc(slices.Clone(down), func(m MemberID) bool { return slices.Contains(all, m) }); len(dropped) > 0 {
+		return &FailoverForecast{Obstacle: text + "; start the store node of " + display.Names(dropped)}
+	}
 	if len(all) == 2 {
 		text += ". The loss of either host stops writes until an operator recovers the store"
 		return &FailoverForecast{Obstacle: text + "; configure a fence device, or add a member or a witness", Intended: true}

@@ -29,6 +29,7 @@ func TestForecastCountsTheStoresVoters(t *testing.T) {
 		{name: "one of five is down", all: "m1,m2,m3,w1,w2", down: "w1"},
 		{name: "one of four is down", all: "m1,m2,m3,w", down: "w", obstacle: "2 of its 4 voters", alarm: true},
 		{name: "two voters", all: "m1,m2", obstacle: "add a member or a witness"},
+		{name: "a recovery has dropped the witness", all: "m1,m2", down: "w", obstacle: "store node of w", alarm: true},
 		{name: "two voters that fence", all: "m1,m2", fence: []ha.MemberID{"m1", "m2", "m3"}},
 		{name: "the standby has not rejoined", all: "m1", fence: []ha.MemberID{"m1"}, obstacle: "not a voter yet", alarm: true},
 	} {
@@ -55,6 +56,19 @@ func TestReportedVotersReachTheForecast(t *testing.T) {
 		l.nodes[primary].SetStoreVoters(all, nil)
 		l.eventually(time.Minute, "a successor", func() bool { return l.status().Failover.Successor != "" })
 	})
+}
+
+func TestMainStandbyPublishesTheVoters(t *testing.T) {
+	in := idlePrimary()
+	c, o := in.View.Cluster, &in.View.Obs
+	c.FollowingRev, c.Following = 65, ha.Following{Source: ha.Source{Cluster: "far", Addresses: []string{"s1:5432"}}}
+	c.Reign.Main, c.Reign.Promoted = true, false
+	in.Self.CanSeek, in.Machine.State = true, ha.StateMainStandby
+	o.Role, o.Writable = ha.RoleStandby, false
+	in.View.StoreVoters = ha.StoreVoters{All: "m1,m2,w", Down: "w"}
+	if got := ha.Decide(in).Machine.Published; got.State != ha.StateMainStandby || got.StoreVoters != in.View.StoreVoters {
+		t.Errorf("the member is %s with the voters %+v, want a main standby with %+v", got.State, got.StoreVoters, in.View.StoreVoters)
+	}
 }
 
 func TestForecastWithAFullStore(t *testing.T) {

@@ -113,7 +113,7 @@ type MemberStatus struct {
 	Backups Backups `json:"backups,omitzero"`
 	// EmbeddedStore is true if the members run the store themselves. Older releases do not report it.
 	EmbeddedStore bool `json:"embeddedStore,omitempty"`
-	// StoreVoters is complete only on a primary; see [Node.SetStoreVoters].
+	// StoreVoters is complete only on a primary or a main standby; see [Node.SetStoreVoters].
 	StoreVoters StoreVoters `json:"storeVoters,omitzero"`
 	// Copy is set while the data directory is being copied from another member.
 	Copy CopyProgress `json:"copy,omitzero"`

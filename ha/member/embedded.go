@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -251,11 +250,12 @@ func (w storeWatch) run(ctx context.Context) {
 		w.process.SetPrimary(roleOf(w.node.Status().State) == "primary")
 		// The alarm is published through the store, so a report from a node without a majority would be
 		// out of date when it arrives. The manager raises its own alarm about an unreachable store.
-		text := ""
 		node := w.process.Status()
-		if node.Healthy {
-			text = strings.Join(node.Warnings, "; ")
+		var cluster ha.ClusterStatus
+		if len(node.Failing) > 0 || node.Epoch > 0 {
+			cluster, _ = w.node.Cluster() // it is empty until the records have been read
 		}
+		text := storeWarning(node, cluster.Members)
 		if text == "" {
 			since = time.Now()
 		} else if since.IsZero() {
@@ -264,10 +264,6 @@ func (w storeWatch) run(ctx context.Context) {
 			text = ""
 		}
 		w.node.Warn(ha.AlarmStoreDegraded, text)
-		var cluster ha.ClusterStatus
-		if len(node.Failing) > 0 {
-			cluster, _ = w.node.Cluster() // it is empty until the records have been read
-		}
 		w.setVoters(storeVoters(node, text != "", cluster.Members))
 	}
 }

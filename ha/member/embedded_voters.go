@@ -4,7 +4,9 @@
 package member
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
@@ -28,5 +30,37 @@ func storeVoters(node control.Node, lasting bool, members []ha.MemberReport) (al
 			down = append(down, name)
 		}
 	}
+	if lasting {
+		down = append(down, droppedWitnesses(node, members)...)
+	}
 	return all, down
+}
+
+// droppedWitnesses returns the peers that a recovery has left outside a store that needs their votes. A peer with a
+// database is omitted, because its own record shows that it is down.
+func droppedWitnesses(node control.Node, members []ha.MemberReport) (names []ha.MemberID) {
+	const enough = 3 // with fewer nodes, the store survives no loss of a host
+	if node.Epoch == 0 || len(node.Members) >= enough || len(members) == 0 {
+		return nil
+	}
+	for _, peer := range node.Peers {
+		name := ha.MemberID(peer.Name)
+		inStore := slices.ContainsFunc(node.Members, func(m control.Member) bool { return m.Name == peer.Name })
+		if !inStore && !slices.ContainsFunc(members, func(m ha.MemberReport) bool { return m.Name == name }) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// storeWarning returns the problems of the store, or "" if it has none or the node is not healthy.
+func storeWarning(node control.Node, members []ha.MemberReport) string {
+	if !node.Healthy {
+		return ""
+	}
+	problems := slices.Clone(node.Warnings)
+	for _, name := range droppedWitnesses(node, members) {
+		problems = append(problems, fmt.Sprintf("store node %s has not rejoined since the store was recovered, although store.embedded.peers lists it", name))
+	}
+	return strings.Join(problems, "; ")
 }

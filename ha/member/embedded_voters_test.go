@@ -36,3 +36,29 @@ func TestStoreVoters(t *testing.T) {
 		t.Errorf("a node that is not healthy reports the voters %q, want none", all)
 	}
 }
+
+func TestWitnessThatARecoveryHasDropped(t *testing.T) {
+	pair := []ha.MemberReport{{Name: "m1", Alive: true}, {Name: "m2"}}
+	for _, c := range []struct {
+		name    string
+		epoch   int64
+		inStore []string
+		members []ha.MemberReport
+		down    []ha.MemberID
+	}{
+		{name: "the survivor alone", epoch: 1, inStore: []string{"m1"}, members: pair, down: []ha.MemberID{"w"}},
+		{name: "both members", epoch: 1, inStore: []string{"m1", "m2"}, members: pair, down: []ha.MemberID{"w"}},
+		{name: "it has returned", epoch: 1, inStore: []string{"m1", "w"}, members: pair},
+		{name: "it is being added", inStore: []string{"m1", "m2"}, members: pair},
+		{name: "the records are unknown", epoch: 1, inStore: []string{"m1"}},
+	} {
+		node := control.Node{Healthy: true, Epoch: c.epoch, Peers: []control.Peer{{Name: "m1"}, {Name: "m2"}, {Name: "w"}}}
+		for _, name := range c.inStore {
+			node.Members = append(node.Members, control.Member{Peer: control.Peer{Name: name}})
+		}
+		_, down := storeVoters(node, true, c.members)
+		if text := storeWarning(node, c.members); !slices.Equal(down, c.down) || (text != "") != (c.down != nil) {
+			t.Errorf("%s: %q are down, with the warning %q; want %q", c.name, down, text, c.down)
+		}
+	}
+}
