@@ -198,6 +198,10 @@ func (d sourceArbiter) considerMain(next MemberID) {
 			d.giveMain(next, false)
 		}
 	default:
+		if q.Kind == RequestFollow && q.Replace && q.Source != nil {
+			d.giveUpDatabase(q, progress)
+			return
+		}
 		d.store.answer(AnswerRefused, "this is already a standby cluster")
 	}
 }

@@ -5,9 +5,11 @@ package ha
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/message/unsupported"
 )
 
@@ -46,6 +48,9 @@ func (p *Plan) planFollow(c *Cluster) {
 		p.planWriteStop(c)
 	case c.FollowingRev != 0 && c.Following.Rival.Address != "" && !o.Force:
 		p.refuse("this cluster has been superseded; following %s would discard the writes that exist only here; use force to accept that", name)
+	case p.replacesDatabase(c):
+		p.Steps = []string{fmt.Sprintf("%s checks the servers of %s: one of them must accept writes", lead, name), "all members copy the data of " + name}
+		p.Risk = name + " holds a different database, so all data of this cluster is lost"
 	case c.FollowingRev != 0 && c.Following.held():
 		p.Steps = []string{fmt.Sprintf("the main standby connects to %v, which is cluster %s", o.Source.Addresses, name)}
 		p.Risk = "WAL of this cluster that " + name + " lacks is discarded"
@@ -278,7 +283,22 @@ func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 // That is the case if the request only changes a standby cluster's source, or if there is no
 // primary that must stop first.
 func (p *Plan) atOnce(c *Cluster) bool {
-	return p.Order.Kind == OrderFollowCluster && (c.FollowingRev != 0 || c.GrantRev == 0)
+	return p.Order.Kind == OrderFollowCluster && (c.FollowingRev != 0 || c.GrantRev == 0) && !p.replacesDatabase(c)
+}
+
+// replacesDatabase reports whether a standby cluster is to copy the new database of its present source.
+func (p *Plan) replacesDatabase(c *Cluster) bool {
+	o := &p.Order
+	if !o.Replace || o.Hold || o.Source == nil || !c.sourceDiffers() {
+		return false
+	}
+	return slices.ContainsFunc(o.Source.Addresses, func(a string) bool { return slices.Contains(c.Following.Addresses, a) })
+}
+
+// sourceDiffers reports whether the main standby has found another database in the source, as after a restore there.
+func (c *Cluster) sourceDiffers() bool {
+	main := c.Member(c.Grant.Holder)
+	return c.FollowingRev != 0 && main != nil && main.Alive() && main.Status.problemCode() == cause.SourceDiffers
 }
 
 // planMain plans a change of the main standby.

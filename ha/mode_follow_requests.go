@@ -96,6 +96,31 @@ func (d grantArbiter) becomeStandbyCluster(r Reign) {
 	d.store.commit(ActRelease, txn)
 }
 
+// giveUpDatabase makes the source's present database that of this standby cluster. All members then copy it.
+func (d sourceArbiter) giveUpDatabase(q *Request, progress requestProgress) {
+	best := d.remote.source.Best
+	switch {
+	case !progress.sourceQueried() || !best.Writable || best.SystemID == "":
+		progress.refuseIfExpired(q.Source.Cluster + " has no primary to copy")
+		return
+	case best.SystemID == d.c.Identity.SystemID:
+		d.store.answer(AnswerDone, "")
+		return
+	case !d.store.ready():
+		return
+	}
+	k := d.keys()
+	txn := dcs.Txn{
+		If: []dcs.Cond{{Key: k.identity(), Modified: d.c.IdentityRev}, {Key: k.following(), Modified: d.c.FollowingRev}, d.session.unchanged()},
+		Then: []dcs.Op{
+			{Key: k.identity(), Value: encode(Identity{SystemID: best.SystemID, By: d.in.Self.Name, Timeline: best.Timeline, GivenUp: d.c.Identity.SystemID})},
+			{Key: k.following(), Value: encode(Following{Source: *q.Source, By: q.By, Why: q.Why, Wall: d.in.View.Wall})},
+		},
+	}
+	d.c.end(k, &txn, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev}, d.store.newAnswer(q.ID, AnswerDone, ""))
+	d.store.commit(ActAnswer, txn)
+}
+
 // createStandbyCluster makes a cluster without a database a standby cluster of the configured
 // source. It records the source's database identity; the data is copied once there is a main
 // standby.

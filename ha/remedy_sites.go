@@ -18,6 +18,10 @@ func (v *adviser) sites() {
 		v.wakeManager()
 		v.offer(step(RemedyWait, "", "Wait until a member has become the main standby."))
 	case AlarmSourceUnreachable:
+		if v.c.sourceDiffers() {
+			v.copySite()
+			return
+		}
 		v.reachSite(v.s.Source.Cluster)
 		v.offerPromotion()
 	case AlarmNoSource:
@@ -75,6 +79,19 @@ func (v *adviser) followSite(other string) {
 	}
 }
 
+// copySite advises a standby cluster whose source holds another database.
+func (v *adviser) copySite() {
+	other := v.c.Following.Cluster
+	v.offerOn(terms{requires: "the addresses belong to another cluster than " + other}, step(RemedyRepair, "", "Correct standbyOf and partner in the member files."))
+	replace := runOn("", "sdr", "start", "-m", "disaster_standby")
+	if v.c.Settings.Arbitration.sharesData() {
+		replace = step(RemedyRepair, "", "Copy the other site's storage to this one.")
+	}
+	if v.storeWorks() {
+		v.offerOn(terms{requires: other + " has a new database, as after a restore or a major upgrade", loses: "the former database, which this site has"}, replace)
+	}
+}
+
 // siteProblem has the remedies for a member's problems with the other site.
 func (v *adviser) siteProblem() {
 	name := v.alarm.Member
@@ -82,6 +99,8 @@ func (v *adviser) siteProblem() {
 	case oneOf(code, cause.SourceSilent, cause.SourceHasNoPrimary) && v.s.Source != nil:
 		v.reachSite(v.s.Source.Cluster)
 		v.fromManual(code)
+	case code == cause.SourceDiffers:
+		v.copySite()
 	case code == cause.SourceLacksWrites:
 		v.followSite("the other site")
 	case code == cause.Replaced:

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -222,6 +223,8 @@ func replaced(s, primary Site) func(context.Context) (string, error) {
 		switch {
 		case err != nil:
 			return "", err
+		case slices.Contains(st.OpenCodes, cause.SourceDiffers):
+			return fmt.Sprintf("%s holds another database than %s, with WAL up to %s", s.Name(), primary.Name(), st.End), nil
 		case st.Role == RoleStandby && st.Partner == primary.Name():
 			return "", plan.ErrNeedless
 		}

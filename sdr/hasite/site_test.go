@@ -264,6 +264,43 @@ func TestStartReplacesData(t *testing.T) {
 	l.has(l.south, stopWriting())
 }
 
+// TestStartCopiesTheNewDatabaseOfTheSource gives the source another database at the same addresses, as a restore does.
+func TestStartCopiesTheNewDatabaseOfTheSource(t *testing.T) {
+	l := newLab(t)
+	for i, name := range l.north.names {
+		if err := l.north.nodes[i].Close(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		l.servers.Server(name).Kill()
+		l.servers.Server(name).Wipe()
+	}
+	l.north = l.start("north", nil)
+	st, err := l.north.admin.AwaitPrimary(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := l.servers.Server(st.Primary).Write(t.Context(), "restored"); err != nil {
+		t.Fatal(err)
+	}
+	for st := range l.south.admin.Watch(t.Context()) {
+		if slices.ContainsFunc(st.Advice, func(r ha.Remedy) bool { return strings.Contains(r.Requires, "has a new database") && r.Loses != "" }) {
+			break
+		}
+	}
+	if asked := l.run(sdr.Start(l.north, l.south)); len(asked) != 1 {
+		t.Errorf("asked %q, want one question", asked)
+	}
+	l.wants("north", "south")
+	for _, name := range l.south.names {
+		if rows := l.servers.Server(name).Rows(); !slices.Equal(rows, []string{"restored"}) {
+			t.Errorf("%s has %q, want only the row of the new database", name, rows)
+		}
+	}
+	stopWriting := l.write()
+	l.run(sdr.Switchover(l.north, l.south))
+	l.has(l.south, stopWriting())
+}
+
 // TestForgetRemovesTaskRecords verifies that a task's records in the store are removed with the
 // cluster.
 func TestForgetRemovesTaskRecords(t *testing.T) {

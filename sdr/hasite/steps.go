@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 )
@@ -277,7 +278,8 @@ func (w work) join(ctx context.Context, say func(plan.Advance)) error {
 	}
 	err = w.submit(ctx, func(st *ha.ClusterStatus) bool {
 		f := st.Source
-		return f != nil && !f.KeepWrites && f.Cluster == src.Cluster && same(f.Addresses, src.Addresses)
+		differs := slices.Contains(stateOf(st, time.Now()).OpenCodes, cause.SourceDiffers) // the task has then asked for consent
+		return f != nil && !f.KeepWrites && f.Cluster == src.Cluster && same(f.Addresses, src.Addresses) && !differs
 	}, func() error {
 		_, err := w.admin.FollowCluster(ctx, ha.FollowSpec{Source: src, Force: true, Replace: true, Reason: reason})
 		return err

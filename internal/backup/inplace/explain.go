@@ -87,7 +87,7 @@ func (s *state) explainRestore(p *Plan) {
 		p.risk("the restored database lacks the replication slots %s, so their subscribers must be set up again", strings.Join(slots, ", "))
 	}
 	if s.cluster.PartnerRev != 0 {
-		p.risk("the standby cluster cannot follow the restored database, and must be set up again")
+		p.risk("the standby cluster must copy the restored database; its status shows how")
 	}
 }
 

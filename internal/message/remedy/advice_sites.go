@@ -94,7 +94,8 @@ var secondSiteProblems = []advice{ // read-only
 	{
 		causes:   []string{cause.SourceDiffers},
 		messages: []string{"the servers of orders hold a different database"},
-		do:       "`standbyOf` names the wrong cluster",
+		do:       "Check the addresses in `standbyOf`. If that site has a new database after a restore or a major upgrade, " +
+			"run `gausskit sdr start -m disaster_standby`, which discards this site's data",
 	},
 	{
 		causes:   []string{cause.ServerNotTaken},

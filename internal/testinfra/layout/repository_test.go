@@ -54,7 +54,7 @@ func arrows() []layout.Arrow {
 		{Package: "plan/sshexec", May: []string{"plan", "golang.org/x/crypto/ssh/..."}},
 		{Package: "sdr", May: []string{"ha/wal", "plan", internal}},
 		{Package: "sdr/gssdr", May: []string{"replconn", "ha/opengauss/conf", internal}},
-		{Package: "sdr/hasite", May: []string{"sdr", "plan", "ha", "ha/dcs", "ha/wal", "internal/message/frozen", "internal/host/wait", "internal/exchange/logintrial"}},
+		{Package: "sdr/hasite", May: []string{"sdr", "plan", "ha", "ha/dcs", "ha/wal", "internal/message/frozen", "internal/message/cause", "internal/host/wait", "internal/exchange/logintrial"}},
 		{Package: "sdr/omsite", May: []string{"sdr", "sdr/gssdr", "sdr/omsite/internal/scripts", "plan", "dss", "replconn", "ha/wal", "ha/opengauss/conf", "ha/opengauss/release", internal}},
 		{Package: "sdr/omsite/internal/scripts"},
 		{Package: "sdr/omsite/internal/sitesim", May: []string{"sdr/gssdr", "sdr/omsite/internal/scripts", "plan", "dss", "ha/wal", "ha/opengauss/conf", internal}},
