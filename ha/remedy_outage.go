@@ -154,7 +154,9 @@ func (v *adviser) degraded() {
 		v.lowerK(possible)
 		return
 	}
-	v.offer(step(RemedyWait, "", "Wait until the standbys have caught up."))
+	if v.c.has(func(m *Member) bool { return m.Alive() && m.Status.receivesWAL() }) {
+		v.offer(step(RemedyWait, "", "Wait until the standbys have caught up."))
+	}
 }
 
 // lowerK advises on a cluster that has only k members which could confirm commits, and needs more.
@@ -182,6 +184,7 @@ func (v *adviser) restoreStandbys(primary MemberID) (possible int) {
 		case m.unseen():
 			v.revive(m.Name)
 		case m.Downtime != nil, m.Status.holdsRejoin(), m.Status.DataCheck.NoSync: // see below, or the member's own alarm
+		case m.Status.getsData() && v.c.Paused(): // its manager starts no server, so waiting does not help
 		case m.Status.getsData() && m.Status.Problem == "":
 			v.offer(step(RemedyWait, m.Name, "Wait until %s has its data.", m.Name))
 		case !m.Status.Streaming || v.alarm.ProblemCode == cause.AwaitsStandbys:
