@@ -70,10 +70,11 @@ func (l *lab) findLostRows() {
 	if code != 7 || len(result.Findings) != 1 {
 		l.Fatalf("exit code %d, want 7 and one finding:\n%s", code, out)
 	}
-	if f := result.Findings[0]; f.Member != damaged.Name || f.Relation != name || !strings.Contains(f.Fix, "gausskit reinit "+damaged.Name) {
+	if f := result.Findings[0]; f.Member != damaged.Name || f.Relation != name || !strings.Contains(f.Fix, "reinitialize "+damaged.Name) {
 		l.Fatalf("the finding is %+v, want the table %s on %s, and its reinit", f, name, damaged.Name)
 	}
 	l.AwaitOutput(intact, 7, "confirms no commits", "status", "--check")
+	l.AwaitOutput(intact, 0, "gausskit reinit "+damaged.Name, "status")
 	l.Expect(intact, 3, "its data is damaged", "switchover", damaged.Name, "-y")
 	l.Expect(intact, 0, "keeps the alarm", "verify", "--quick")
 	l.PowerOff(intact)

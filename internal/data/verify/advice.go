@@ -8,6 +8,9 @@ import (
 	"slices"
 )
 
+// The fixes name no command that replaces a member's data, because its flags depend on the cluster. The alarm's remedy has it.
+const seeRemedy = " gausskit status shows the commands."
+
 // advise chooses the fix for each piece of damage, now that all members have been checked. It advises
 // discarding a member's data only if the copy that replaces it has passed the full check, of all tables.
 func advise(r *Result, partial bool) {
@@ -53,7 +56,7 @@ func fixFor(r *Result, f Finding, partial bool) string {
 		return "Repair the damaged index of this table first, and check again."
 	case f.Undecided:
 		return fmt.Sprintf("No third member shows which copy is right. Compare the data on %[1]s and %[2]s before you change anything. "+
-			"If %[1]s is right, run gausskit reinit %[2]s. Otherwise, copy the right values from %[2]s.", primary.Name, f.Member)
+			"If %[1]s is right, reinitialize %[2]s as in docs/operate/reinit.md. Otherwise, copy the right values from %[2]s.", primary.Name, f.Member)
 	case spared < 0:
 		return "No checked member has an intact copy of this table. A member that is down may have one, so do not discard its data. " +
 			"Otherwise, keep a copy of the data directories, and restore the table from a backup."
@@ -61,18 +64,18 @@ func fixFor(r *Result, f Finding, partial bool) string {
 		return "Run gausskit verify without --quick, --database and --table to find a member whose data is intact."
 	case f.Member != primary.Name && passed(primary) && f.Kind == RowsDiffer:
 		return fmt.Sprintf("The other members agree with %[1]s, but a member that was copied from %[1]s repeats its damage, so %[2]s may have the only right copy. "+
-			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, run gausskit reinit %[2]s. Otherwise, copy the right values from %[2]s.",
-			primary.Name, f.Member)
+			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, reinitialize %[2]s. Otherwise, copy the right values from %[2]s.",
+			primary.Name, f.Member) + seeRemedy
 	case f.Member == primary.Name && good > 0 && outvoted && f.Kind == RowsDiffer:
 		return fmt.Sprintf("The standbys agree, but they may have been copied from one damaged member, so %[2]s may have the only right copy. "+
-			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, run gausskit switchover %[1]s, and then gausskit reinit %[2]s.",
-			r.Members[good].Name, f.Member)
+			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, switch over to %[1]s, and then reinitialize %[2]s.",
+			r.Members[good].Name, f.Member) + seeRemedy
 	case outvoted && f.Kind != RowsDiffer:
 		return fmt.Sprintf("Resolve the rows that differ on %s first, because it may have the only right copy of them.", f.Member)
 	case f.Member != primary.Name && passed(primary):
-		return fmt.Sprintf("The data on %s has passed the check. Run gausskit reinit %s to copy it.", primary.Name, f.Member)
+		return fmt.Sprintf("The data on %s has passed the check, so reinitialize %s from it.", primary.Name, f.Member) + seeRemedy
 	case f.Member == primary.Name && good > 0:
-		return fmt.Sprintf("The data on %[1]s has passed the check. Run gausskit switchover %[1]s, and then gausskit reinit %[2]s.", r.Members[good].Name, f.Member)
+		return fmt.Sprintf("The data on %[1]s has passed the check. Switch over to %[1]s, and then reinitialize %[2]s.", r.Members[good].Name, f.Member) + seeRemedy
 	}
 	return fmt.Sprintf("Discard no member's data yet, because %s has not passed the check either. Resolve its findings first; no damage to this table was found on %s.",
 		otherThan(r.Members, f.Member), r.Members[spared].Name)

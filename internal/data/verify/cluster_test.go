@@ -178,7 +178,7 @@ func TestClusterFindsEachKindOfDamage(t *testing.T) {
 	o.Databases = []string{"postgres"}
 	wantDamage(t, result.Findings, "a", all)
 	for _, f := range result.Findings {
-		if f.Kind == verify.RowsDiffer && (f.Undecided || !strings.Contains(f.Fix, "reinit a")) {
+		if f.Kind == verify.RowsDiffer && (f.Undecided || !strings.Contains(f.Fix, "reinitialize a")) {
 			t.Errorf("%s: fix %q, want the reinit of a", f, f.Fix)
 		}
 	}
