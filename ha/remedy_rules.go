@@ -5,6 +5,7 @@ package ha
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/message/readiness"
@@ -177,7 +178,9 @@ func (v *adviser) memberProblem() {
 		v.minorityMode()
 	case cause.NoLeader:
 		v.reviveAll()
-		v.offer(step(RemedyWait, "", "Wait for the election."))
+		if !slices.ContainsFunc(v.s.ActiveAlarms(), func(a Alarm) bool { return a.Code == AlarmMajorityLost }) {
+			v.offer(step(RemedyWait, "", "Wait for the election."))
+		}
 		v.reconnect(name)
 	case cause.NotInGroup:
 		v.offerOn(terms{requires: fmt.Sprintf("%s should be a node of the group", name)}, runOn("", "group", "join", "--help"))

@@ -36,29 +36,59 @@ func (v *view) claim() claim {
 	return accepts
 }
 
-// watchClaims compares each site's statement about writes with the ledger, until the test ends.
+// A claimSource returns what a command says about the writes of a site, and the details for a failure.
+type claimSource func(context.Context, *site) (claim, any)
+
+func (c *cluster) statusClaim(ctx context.Context, s *site) (claim, any) {
+	v := c.look(ctx, s)
+	return v.claim(), v.Active
+}
+
+// queryClaim returns the column WRITES of "gausskit sdr query", for the site on which it runs.
+func (c *cluster) queryClaim(ctx context.Context, s *site) (claim, any) {
+	var result struct{ Sites []sdr.Seen }
+	err := c.read(ctx, s, &result, "sdr", "query")
+	i := slices.IndexFunc(result.Sites, func(seen sdr.Seen) bool {
+		return slices.ContainsFunc(seen.Members, func(m sdr.Member) bool { return m.Name == s.hosts[0].Name })
+	})
+	if err != nil || i < 0 || result.Sites[i].Unseen != "" {
+		return noClaim, err
+	}
+	if own := result.Sites[i]; !own.Writable || own.Blocked != "" {
+		return blocked, own.Open
+	}
+	return accepts, result.Sites[i].Open
+}
+
+// watchClaims compares each site's statements about writes with the ledger, until the test ends.
 func (c *cluster) watchClaims() {
+	ttl := c.status().Settings.TTL
 	for _, s := range c.sites {
-		c.Go(func(ctx context.Context) {
-			last, since := noClaim, c.Now()
-			for ; ctx.Err() == nil; testbed.Wait(ctx, 2*time.Second) {
-				asked := c.Now()
-				v := c.look(ctx, s)
-				if v.claim() != last {
-					last, since = v.claim(), c.Now()
-					continue
-				}
-				acks := slices.DeleteFunc(c.acksSince(since), func(a rowtest.Ack) bool { return c.host(a.Member).site != s })
-				if err := refute(last, rowtest.Interval{From: since, To: asked}, acks, v.Settings.TTL); err != nil && ctx.Err() == nil {
-					c.Errorf("FALSE CLAIM: %v; the alarms are %+v", err, v.Active)
-					since = c.Now()
-				}
-			}
-		})
+		c.Go(func(ctx context.Context) { c.watch(ctx, s, "status", c.statusClaim, ttl) })
+		if c.is(twoSites) {
+			c.Go(func(ctx context.Context) { c.watch(ctx, s, "sdr query", c.queryClaim, ttl) })
+		}
 	}
 }
 
-// refute compares a claim that the status has made throughout a period with the rows since its beginning. The records can be one
+func (c *cluster) watch(ctx context.Context, s *site, command string, ask claimSource, ttl time.Duration) {
+	last, since := noClaim, c.Now()
+	for ; ctx.Err() == nil; testbed.Wait(ctx, 2*time.Second) {
+		asked := c.Now()
+		said, details := ask(ctx, s)
+		if said != last {
+			last, since = said, c.Now()
+			continue
+		}
+		acks := slices.DeleteFunc(c.acksSince(since), func(a rowtest.Ack) bool { return c.host(a.Member).site != s })
+		if err := refute(last, rowtest.Interval{From: since, To: asked}, acks, ttl); err != nil && ctx.Err() == nil {
+			c.Errorf("FALSE CLAIM: %s %v; the alarms are %+v", command, err, details)
+			since = c.Now()
+		}
+	}
+}
+
+// refute compares a claim that a command has made throughout a period with the rows since its beginning. The records can be one
 // lease old, and etcd renews all leases when it elects a leader.
 func refute(said claim, period rowtest.Interval, acks []rowtest.Ack, ttl time.Duration) error {
 	acks = slices.DeleteFunc(acks, func(a rowtest.Ack) bool { return a.When.To > period.To })
@@ -68,9 +98,9 @@ func refute(said claim, period rowtest.Interval, acks []rowtest.Ack, ttl time.Du
 	}
 	switch {
 	case said == accepts && period.To-last > 2*ttl:
-		return fmt.Errorf("the status says that writes work, but none was acknowledged for %v", period.To-last)
+		return fmt.Errorf("says that writes work, but none was acknowledged for %v", period.To-last)
 	case said == blocked && last-first > 2*ttl:
-		return fmt.Errorf("the status says that writes are blocked, but %d were acknowledged in %v", len(acks), last-first)
+		return fmt.Errorf("says that writes are blocked, but %d were acknowledged in %v", len(acks), last-first)
 	}
 	return nil
 }
@@ -99,7 +129,11 @@ func (c *cluster) strikePrimary(strike func(*host)) {
 	if len(members(old.site.hosts)) == 1 {
 		return
 	}
-	c.Until("the time of a failover to pass", func() bool { return replaced() || c.Now() > struck+3*v.Settings.TTL })
+	watch := 6 * v.Settings.TTL // a candidate of last resort comes late
+	if f.Intended {
+		watch /= 2
+	}
+	c.Until("the time of a failover to pass", func() bool { return replaced() || c.Now() > struck+watch })
 	if replaced() {
 		c.Errorf("FALSE CLAIM: %s was promoted, but the forecast said: %s", c.primary(), f.Obstacle)
 	}
@@ -107,7 +141,7 @@ func (c *cluster) strikePrimary(strike func(*host)) {
 
 // noteSafeTime records the time before which a failover to the other site is said to lose nothing.
 func (c *cluster) noteSafeTime(standby *site) {
-	var s sdr.Status
+	var s struct{ Safe time.Time }
 	if err := c.read(c.Context(), standby, &s, "sdr", "query"); err != nil {
 		c.Note("sdr query: %v", err)
 	}
@@ -134,6 +168,9 @@ func (c *cluster) checkLoss() {
 	c.Note("%d acknowledged rows are lost; the warning was in %s", len(lost), c.trial.warning)
 	if c.trial.warning == "" {
 		c.Errorf("LOST ROWS: %d acknowledged rows are lost without a warning", len(lost))
+	}
+	if len(c.trial.unwarned) > 0 {
+		c.Errorf("LOST ROWS: %d acknowledged rows are lost after remedies that gave no warning: %q", len(lost), c.trial.unwarned)
 	}
 	if doubtful < 0 {
 		c.Errorf("FALSE CLAIM: %d acknowledged rows are lost, but the history calls all %d new terms safe", len(lost), len(terms))

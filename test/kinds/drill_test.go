@@ -38,6 +38,7 @@ type trial struct {
 	began    time.Duration
 	settings ha.Settings    // when it began
 	warning  string         // the statement that has announced a loss of rows, if any
+	unwarned []string       // the remedies without a warning whose commands ran while a host was lost
 	safe     time.Time      // the latest time up to which all writes were said to be safe
 	confirms []ha.AlarmCode // the operator can confirm the conditions of the remedies for these alarms
 	facts    []string       // unless nil, only conditions with one of these phrases are true

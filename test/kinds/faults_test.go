@@ -6,6 +6,7 @@
 package kinds
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -27,9 +28,10 @@ func faults() []event {
 		{"correct-clock-and-lose-primary", hasStandby, (*cluster).losePrimaryAfterAClockJump},
 		{"cut-primary", except(single), (*cluster).cutPrimary},
 		{"blackout", nil, (*cluster).blackout},
+		{"lose-unsynced-files", (*cluster).IsOpenGauss, (*cluster).loseUnsyncedFiles},
 		{"pause-and-lose-primary", only(witness, devices, asynchronous, quorum, pool), (*cluster).losePrimaryInPause},
 		{"pause-replay-and-lose-primary", pausesReplay, (*cluster).losePrimaryWithPausedReplay},
-		{"lose-required-standby", only(quorum), (*cluster).loseRequiredStandby},
+		{"lose-required-standby", canRequireTwo, (*cluster).loseRequiredStandby},
 		{"lose-unconfirmed-commits", only(group), (*cluster).loseUnconfirmedCommits},
 		{"lose-majority", only(witness, asynchronous, quorum, group, pool), (*cluster).loseMajority},
 		{"boot-outdated-standby", only(witness, devices), (*cluster).bootOutdatedStandby},
@@ -38,6 +40,8 @@ func faults() []event {
 }
 
 func hasStandby(c *cluster) bool { return len(c.standbys()) > 0 }
+
+func canRequireTwo(c *cluster) bool { return c.is(quorum, twoSites) && len(c.standbys()) == 2 }
 
 func pausesReplay(c *cluster) bool { return !c.IsOpenGauss() && c.is(witness, quorum) }
 
@@ -108,6 +112,28 @@ func (c *cluster) blackout() {
 	c.awaitCommit()
 }
 
+// loseUnsyncedFiles leaves what a power loss does only at some moments: an empty postgresql.conf, and zeros in the index of
+// the audit trail. With those, the server would not finish a clean shutdown.
+func (c *cluster) loseUnsyncedFiles() {
+	h := c.primary()
+	if hasStandby(c) {
+		h = c.standbys()[0]
+	}
+	index := filepath.Join(c.query(h, "SHOW audit_directory"), "index_table_new")
+	c.powerOff(h)
+	c.Must(os.Truncate(filepath.Join(h.Data, "postgresql.conf"), 0))
+	c.Must(os.WriteFile(index, make([]byte, 4096), 0o600))
+	c.syncDisks()
+	c.settle()
+	c.Await("a new audit record", func() error {
+		count, err := c.SQL(h.Host)("postgres", "SELECT count(*) FROM pg_query_audit(now() - interval '1 hour', now() + interval '1 hour')")
+		if err == nil && count == "0" {
+			return errors.New("the trail is empty")
+		}
+		return err
+	})
+}
+
 func (c *cluster) losePrimaryInPause() {
 	c.run(c.primary(), "pause", "--yes", "--reason", "forgotten")
 	c.strikePrimary(func(h *host) { c.lose(h) })
@@ -133,6 +159,7 @@ func (c *cluster) loseRequiredStandby() {
 	c.powerOff(standby)
 	c.awaitAlarm(ha.AlarmWritesBlocked)
 	standby.lost = c.Now()
+	c.Until("the time after which a claim about writes is refuted", func() bool { return c.Now() > standby.lost+3*c.trial.settings.TTL })
 }
 
 // loseUnconfirmedCommits cuts off a DCF leader whose configuration lets commits return before the group has them.

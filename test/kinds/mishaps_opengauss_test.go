@@ -16,8 +16,8 @@ import (
 )
 
 func openGaussBatches() []batch {
-	small := kindNamed(witness).withKeys(func(*cluster, *host) string {
-		return "server: {parameters: {max_process_memory: 3GB, enable_memory_limit: 'on', shared_buffers: 64MB, cstore_buffers: 16MB, " +
+	small := kindNamed(quorum).withKeys(func(*cluster, *host) string {
+		return "server: {parameters: {max_process_memory: 4GB, enable_memory_limit: 'on', shared_buffers: 64MB, cstore_buffers: 16MB, " +
 			"max_connections: 50, checkpoint_segments: 2, wal_keep_segments: 2}}"
 	})
 	return []batch{
@@ -35,9 +35,12 @@ func lockAccount(c *cluster) func() {
 
 // useAllMemory prepares statements with large constants in one session.
 func useAllMemory(c *cluster) func() {
+	if c.query(c.primary(), "SHOW enable_memory_limit") != "on" {
+		c.Fatal("the server has turned its memory limit off, so the session would take all memory of this machine")
+	}
 	conn, err := pgx.ConnectConfig(c.Context(), c.connection("any", c.primary()))
 	c.Must(err)
-	for n, size := 0, 8<<20; size >= 1<<20; n++ {
+	for n, size := 0, 8<<20; size >= 1<<10; n++ {
 		_, err := conn.PgConn().Exec(c.Context(), fmt.Sprintf("PREPARE p%d AS SELECT '%s'", n, strings.Repeat("x", size))).ReadAll()
 		if sqlstate.Is(err, "YY006") {
 			size /= 2

@@ -154,9 +154,12 @@ func (c *cluster) canFollow(a advice) bool {
 	if c.trial.facts != nil && a.Requires != "" {
 		return slices.ContainsFunc(c.trial.facts, func(fact string) bool { return strings.Contains(a.Requires, fact) })
 	}
-	anyLost := slices.ContainsFunc(c.hosts, func(h *host) bool { return h.lost != 0 })
 	expendable := []ha.AlarmCode{ha.AlarmRejoinHeld, ha.AlarmSuperseded} // the rows of a former primary
-	return a.Requires == "" || anyLost || slices.Contains(slices.Concat(expendable, c.trial.confirms), a.Alarm)
+	return a.Requires == "" || c.anyLost() || slices.Contains(slices.Concat(expendable, c.trial.confirms), a.Alarm)
+}
+
+func (c *cluster) anyLost() bool {
+	return slices.ContainsFunc(c.hosts, func(h *host) bool { return h.lost != 0 })
 }
 
 // follow performs the steps of a remedy, and reports whether they have changed anything.
@@ -173,6 +176,8 @@ func (c *cluster) follow(a advice) (changed bool) {
 	}
 	if a.Loses != "" {
 		c.trial.warning = "a remedy"
+	} else if a.hasCommand() && c.anyLost() {
+		c.trial.unwarned = append(c.trial.unwarned, a.Text)
 	}
 	return true
 }

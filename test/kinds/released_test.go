@@ -24,10 +24,18 @@ func (c *cluster) releasedAdvice(s *site) []ha.Remedy {
 	}
 	out, _ := c.Gausskit(h.Host, "explain")
 	text := strings.Join(strings.Fields(out), " ")
-	command := regexp.MustCompile(`gausskit (store recover|resume|reinit m\d|failover --force( m\d)?|sdr start -m disaster_standby)`)
-	warning := regexp.MustCompile(`\b(lose|loses|loss|discard|discards)\b`).FindString(text)
-	for _, found := range command.FindAllString(text, -1) {
-		all = append(all, ha.Remedy{Text: found, Loses: warning, Steps: []ha.RemedyStep{{Action: ha.RemedyRun, Command: strings.Fields(found)}}})
+	command := regexp.MustCompile(`gausskit (store recover|resume|reinit m\d|failover --force( m\d)?|promote-cluster|sdr start -m disaster_standby)`)
+	warning := regexp.MustCompile(`\b(lose|loses|loss|discard|discards)\b`)
+	for sentence := range strings.SplitSeq(text, ". ") {
+		found := command.FindString(sentence)
+		if found == "" {
+			continue
+		}
+		args := strings.Fields(found)
+		if args[1] == "promote-cluster" { // the operator confirms the sentence's condition
+			args = append(args, "--source-stopped")
+		}
+		all = append(all, ha.Remedy{Text: sentence, Loses: warning.FindString(sentence), Steps: []ha.RemedyStep{{Action: ha.RemedyRun, Command: args}}})
 	}
 	return all
 }

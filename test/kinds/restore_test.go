@@ -37,6 +37,7 @@ func (c *cluster) restoreToATime() {
 		}
 	}
 	c.checkLoss()
+	c.given("has a new database") // for a second site
 	c.asPrinted(c.primary(), page, "gausskit restore --discard")
 }
 
