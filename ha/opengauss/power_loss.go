@@ -36,11 +36,17 @@ func (in *instance) repairUnsyncedFiles() {
 
 func isWhole(conf []byte) bool { return len(conf) > 0 && bytes.IndexByte(conf, 0) < 0 }
 
+// hasLostContent is false for a file that cannot be read, which the start reports.
+func hasLostContent(path string) bool {
+	text, err := os.ReadFile(path)
+	return err == nil && !isWhole(text)
+}
+
 // restoreConf replaces a postgresql.conf that has lost its content with the newest whole copy, if there is one.
 func (in *instance) restoreConf() error {
 	path := in.conf.Path()
-	if text, err := os.ReadFile(path); err != nil || isWhole(text) {
-		return nil // the start reports a file that cannot be read
+	if !hasLostContent(path) {
+		return nil
 	}
 	var newest fs.FileInfo
 	var source string

@@ -160,13 +160,16 @@ func (e *SharedEngine) Observe(ctx context.Context) (o ha.Observation, err error
 			problems = append(problems, what+": "+err.Error())
 		}
 	}
-	dual, err := e.dualMode()
-	note("cannot determine the dual-cluster mode", err)
-	o.Storage.Dual = dual != dualNone
 	srv, err := gsproc.Find(e.db.cfg.DataDir)
 	if err != nil {
 		return o, e.db.failed("observe", err)
 	}
+	if !srv.Runs() { // the file names the storage, without which no start would be requested
+		note("cannot restore postgresql.conf", e.db.restoreConf())
+	}
+	dual, err := e.dualMode()
+	note("cannot determine the dual-cluster mode", err)
+	o.Storage.Dual = dual != dualNone
 	e.db.noteExit()
 	storage, err := e.dssPID()
 	if err != nil {

@@ -32,6 +32,9 @@ func (cfg SharedConfig) checkInstance() error {
 		return fmt.Errorf("opengauss: Instance %d: %s has INST_ID %d", cfg.Instance, inst.Name(), id)
 	}
 	file := filepath.Join(cfg.Config.DataDir, gsdata.ConfFile)
+	if hasLostContent(file) {
+		return nil // Observe restores it
+	}
 	c, err := conf.Load(file)
 	if c == nil {
 		if errors.Is(err, fs.ErrNotExist) {
