@@ -24,6 +24,7 @@ type databaseConnector interface {
 func (m *Member) newDataChecker(store dcs.Store) *datacheck.Agent {
 	c := m.Config()
 	cfg := datacheck.Config{Cluster: c.Cluster, Member: c.Name, RunDir: c.runDir(), Store: store, Check: m.checkData, Logger: m.log.Logger}
+	cfg.IndexesBlockCopies = c.Engine == OpenGauss
 	cfg.Leaderless = func() bool {
 		s := m.node.Status()
 		return s.Primary == "" || s.State == ha.StateElecting // in quorum mode, a term lasts until an election succeeds

@@ -60,6 +60,8 @@ type Config struct {
 	Leaderless func() bool
 	// CheckFiles, if set, returns an error if the server cannot read a file that a copy or a rewind needs.
 	CheckFiles func(context.Context) error
+	// IndexesBlockCopies is true if the server refuses to send a damaged page of an index.
+	IndexesBlockCopies bool
 }
 
 // Agent runs the checks of one member.

@@ -204,8 +204,8 @@ func (a *Agent) checkFiles(ctx context.Context) error {
 	return a.cfg.CheckFiles(ctx)
 }
 
-// damagedTables returns the known damage, except that which is confined to indexes.
+// damagedTables returns the known damage, except that which is confined to indexes and does not block a copy.
 func (a *Agent) damagedTables() []Finding {
 	r, _ := a.snapshot()
-	return slices.DeleteFunc(slices.Clone(r.findingsFor(readMark(a.cfg.RunDir))), func(f Finding) bool { return f.Rebuildable })
+	return slices.DeleteFunc(slices.Clone(r.findingsFor(readMark(a.cfg.RunDir))), func(f Finding) bool { return f.Rebuildable && !a.cfg.IndexesBlockCopies })
 }

@@ -145,6 +145,10 @@ func (s *session) finding(e entry, kind Kind, err error) *Finding {
 	if e.Name != e.Table {
 		f.Part = e.Name
 	}
+	if fault, found := errors.AsType[*indexFault](err); found {
+		e.Kind, e.Name = kindIndex, fault.index
+		f.Part = fault.index
+	}
 	_, throughIndex := errors.AsType[*tableFault](err)
 	switch {
 	case lacksLibrary(err):

@@ -5,6 +5,7 @@ package verify
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 
@@ -60,8 +61,24 @@ func (s *session) analyzeVerify(ctx context.Context, r *relation, mode string) e
 		s.refused = true
 		return s.scanIndexes(ctx, r)
 	}
+	if err == nil || s.kindOf(err) == Unchecked || s.shared {
+		return err
+	}
+	if index, found := errors.AsType[*indexFault](s.checkGaussFiles(ctx, r, indexFiles, true)); found {
+		if s.execWithWarnings(ctx, "ANALYZE VERIFY "+mode+" "+r.sqlName) == nil { // the table itself is intact
+			return index
+		}
+	}
 	return err
 }
+
+// indexFault is damage in the file of an index, which openGauss checks together with its table.
+type indexFault struct {
+	error
+	index string
+}
+
+func (f *indexFault) Unwrap() error { return f.error }
 
 // gaussIndexQuery lists the complete B-trees of a table that begin with a plain column.
 const gaussIndexQuery = `SELECT quote_ident(c.relname), quote_ident(attname) FROM pg_index JOIN pg_class c ON c.oid = indexrelid
@@ -88,6 +105,9 @@ func (s *session) scanIndexes(ctx context.Context, r *relation) error {
 		}
 		_, err := s.query(ctx, "SET LOCAL enable_seqscan = off; SELECT %s count(*) FROM %s t WHERE t.%s IS NOT NULL", hint, r.sqlName, v[1])
 		if kind := s.kindOf(err); kind != Unchecked {
+			if index, found := errors.AsType[*indexFault](s.checkGaussFiles(ctx, r, indexFiles, true)); found {
+				return index
+			}
 			return faultf(kind, "cannot read the table through the index %s: %s", v[0], describe(err))
 		} else if err != nil {
 			return err

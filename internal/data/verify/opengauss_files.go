@@ -51,7 +51,7 @@ func (s *session) checkGaussFiles(ctx context.Context, r *relation, which string
 		valid, invalid, err := scanChecksums(ctx, filepath.Join(v[5], v[1]), s.blockSize, whole)
 		if which == indexFiles && valid == 0 && !isPartition {
 			if size, err := s.queryRow(ctx, "SELECT pg_relation_size('%d'::oid)", v.int(4)); err == nil && size[0] == "0" {
-				return faultf(MissingFile, "file %s of the index %s is missing or empty", v[1], v[0])
+				return &indexFault{faultf(MissingFile, "file %s of the index %s is missing or empty", v[1], v[0]), v[0]}
 			}
 		}
 		if err != nil {
@@ -64,6 +64,8 @@ func (s *session) checkGaussFiles(ctx context.Context, r *relation, which string
 			return faultf(Unchecked, "%s, or a format that this check does not know", text)
 		case v[6] != "on" || v[7] != "on": // otherwise a start repairs torn pages on disk
 			return fmt.Errorf("%s, but %w", text, errUnflushed)
+		case which == indexFiles:
+			return &indexFault{faultf(InvalidPage, "%s", text), v[0]}
 		default:
 			return faultf(InvalidPage, "%s", text)
 		}

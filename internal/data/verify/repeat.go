@@ -109,7 +109,7 @@ func (s *session) repeat(ctx context.Context, f datacheck.Finding, found *Report
 	defer w.side.close()
 	return w.guard(ctx, func(ctx context.Context) error {
 		for _, part := range parts {
-			if f.Rebuildable && part.Kind != kindIndex {
+			if f.Rebuildable && part.Kind != kindIndex && !s.gauss {
 				continue
 			}
 			if g := s.inspectAll(ctx, part.entry, f.Needs.AllIndexed); g != nil {
