@@ -82,7 +82,9 @@ func (d *Driver) Supports(op topology.Operation, m topology.Member) bool {
 		return false
 	case op == topology.OpFollow:
 		return m.Role != topology.Primary
-	case op == topology.OpDetach, op == topology.OpWaitApplied:
+	case op == topology.OpDetach:
+		return !holdsReplay(m)
+	case op == topology.OpWaitApplied:
 		return true
 	}
 	return pgsql.HasHost(d.hosts, m)

@@ -113,6 +113,12 @@ func (s *session) detach(ctx context.Context) error {
 	})
 }
 
+// holdsReplay reports whether a standby delays its replay, or has paused it. Until it has replayed its WAL, it then
+// starts no WAL receiver, and does not report where that WAL ends.
+func holdsReplay(m topology.Member) bool {
+	return m.Upstream != nil && (m.Upstream.Delay > 0 || !m.Upstream.Applying)
+}
+
 // WaitApplied implements [topology.Operator].
 func (d *Driver) WaitApplied(ctx context.Context, m topology.Member, p topology.Position) error {
 	if p.LSN == 0 {
@@ -210,7 +216,7 @@ func (d *Driver) follow(ctx context.Context, m, parent topology.Member) error {
 	if err != nil {
 		return err
 	}
-	var restart bool
+	var restart, held bool
 	err = d.on(ctx, m, func(s *session) error {
 		if s.now.Role == topology.Primary {
 			return errNotStandby
@@ -222,6 +228,7 @@ func (d *Driver) follow(ctx context.Context, m, parent topology.Member) error {
 		}
 		// The server's "needs rebuild" flag may refer to the previous parent, and only a restart clears it.
 		restart = isCascade(s.now) != (mode == "cascade_standby") || s.now.NeedsRebuild != ""
+		held = holdsReplay(s.now)
 		if restart && !pgsql.HasHost(d.hosts, m) {
 			return fmt.Errorf("%w: the standby must be restarted, which needs access to its host", errors.ErrUnsupported)
 		}
@@ -230,7 +237,7 @@ func (d *Driver) follow(ctx context.Context, m, parent topology.Member) error {
 	if err == nil && restart {
 		_, err = d.run(ctx, m, `stop; start "$1"`, mode)
 	}
-	if err != nil {
+	if err != nil || held {
 		return err
 	}
 	err = d.await(ctx, m, "it to stream from "+parent.Address, func(now topology.Member) (bool, error) {

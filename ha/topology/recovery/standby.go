@@ -5,11 +5,11 @@ package recovery
 
 import "github.com/gausskit/gausskit/ha/topology"
 
-// holdsReplay reports whether a PostgreSQL standby delays replay, has paused it, or is blocked by a
+// holdsReplay reports whether a standby of PostgreSQL or openGauss delays replay, has paused it, or is blocked by a
 // query. Such a standby opens a new connection only when it has replayed all of its WAL. Until then
 // it can neither confirm that its upstream is lost, nor acknowledge the commits of a new one.
 func holdsReplay(m *topology.Member) bool {
-	if m.Kind != topology.PostgreSQL || m.Upstream == nil {
+	if (m.Kind != topology.PostgreSQL && m.Kind != topology.OpenGauss) || m.Upstream == nil {
 		return false
 	}
 	return m.Upstream.Delay > 0 || !m.Upstream.Applying || m.Hindrance != ""
