@@ -66,7 +66,7 @@ func TestMainStandbyPublishesTheVoters(t *testing.T) {
 	in.Self.CanSeek, in.Machine.State = true, ha.StateMainStandby
 	o.Role, o.Writable = ha.RoleStandby, false
 	in.View.StoreVoters = ha.StoreVoters{All: "m1,m2,w", Down: "w"}
-	if got := ha.Decide(in).Machine.Published; got.State != ha.StateMainStandby || got.StoreVoters != in.View.StoreVoters {
+	if got := ha.Decide(in).Machine.Publishing; got.State != ha.StateMainStandby || got.StoreVoters != in.View.StoreVoters {
 		t.Errorf("the member is %s with the voters %+v, want a main standby with %+v", got.State, got.StoreVoters, in.View.StoreVoters)
 	}
 }

@@ -58,7 +58,8 @@ func (in *instance) restoreConf() error {
 			continue
 		}
 		if newest == nil || info.ModTime().After(newest.ModTime()) {
-			newest, source, content = info, candidate, text
+			newest = info
+			source, content = candidate, text
 		}
 	}
 	if newest == nil {

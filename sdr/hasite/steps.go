@@ -278,8 +278,10 @@ func (w work) join(ctx context.Context, say func(plan.Advance)) error {
 	}
 	err = w.submit(ctx, func(st *ha.ClusterStatus) bool {
 		f := st.Source
-		differs := slices.Contains(stateOf(st, time.Now()).OpenCodes, cause.SourceDiffers) // the task has then asked for consent
-		return f != nil && !f.KeepWrites && f.Cluster == src.Cluster && same(f.Addresses, src.Addresses) && !differs
+		if slices.Contains(stateOf(st, time.Now()).OpenCodes, cause.SourceDiffers) {
+			return false // the task has asked for consent
+		}
+		return f != nil && !f.KeepWrites && f.Cluster == src.Cluster && same(f.Addresses, src.Addresses)
 	}, func() error {
 		_, err := w.admin.FollowCluster(ctx, ha.FollowSpec{Source: src, Force: true, Replace: true, Reason: reason})
 		return err
