@@ -8,10 +8,10 @@ LONGTESTS := $(GO) run ./internal/testinfra/cmd/longtests
 compile demo dashboard test long shard: export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: compile help demo dashboard test long shard ci check search opengauss lint compat api generate packages release
+.PHONY: compile help demo dashboard test long shard ci check search opengauss kubernetes lint compat api generate packages release
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 compile:
 	@echo "Compiling gausskit. The first time, that takes about 2 minutes on two cores."
@@ -46,8 +46,11 @@ check: ## certify the last commit for a release with fixed seeds: CI, all long t
 search: ## look for new faults with new seeds and the fuzz targets, or only STEPS (seeds tests fuzz)
 	@tools/with-postgres .ci/search $(STEPS)
 
-opengauss: ## run the tour on the real openGauss in GAUSSHOME, or only PARTS (lint streaming backup dcf storage sites regression); needs root; resumes after an interruption
+opengauss: ## run the tour on the real openGauss in GAUSSHOME, or only PARTS (lint streaming drill backup dcf storage sites regression); needs root; resumes after an interruption
 	@.ci/opengauss $(PARTS)
+
+kubernetes: ## run the operator's tests on Kubernetes nodes with both engines, or only PARTS (postgresql upgrade opengauss); needs root; resumes after an interruption
+	@tools/with-postgres .ci/operator $(PARTS)
 
 lint: ## run gofmt, vet, staticcheck, tidy and the rules in internal/testinfra/layout
 	@.ci/lint
@@ -64,5 +67,5 @@ generate: ## update the operator's custom resource definition, deep-copy methods
 packages: ## build the Debian and RPM packages of the gausskit command in dist/, for VERSION and GOARCH
 	@packaging/build $(VERSION)
 
-release: ## build the next release in dist/release; requires that "make check" and "make opengauss" passed on this code
+release: ## build the next release in dist/release; requires that "make check", "make opengauss" and "make kubernetes" passed on this code
 	@packaging/release

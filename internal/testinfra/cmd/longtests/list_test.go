@@ -47,7 +47,7 @@ func TestListsOfTheRepositoryNameExistingTests(t *testing.T) {
 	const root = "../../../.."
 	all, err := findTests(root)
 	testkit.Must(t, err)
-	for _, file := range []string{"required.txt", "opengauss.txt", "tls.txt"} {
+	for _, file := range []string{"required.txt", "opengauss.txt", "operator.txt", "tls.txt"} {
 		if tests, err := readList(filepath.Join(root, ".ci", file), nil, all); len(tests) == 0 {
 			t.Errorf("readList(%s) has no tests: %v", file, err)
 		}
