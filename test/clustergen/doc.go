@@ -9,7 +9,7 @@
 //
 //	go test -C test -tags long ./clustergen -run Random -clusters 70 -seed 1000 -timeout 1h
 //
-// runs 70 clusters of each database. A trial's name is its seed, and its log begins with a scenario
+// runs 70 clusters of each database, and of openGauss if GAUSSHOME is set. A trial's name is its seed, and its log begins with a scenario
 // such as "delayed@2 events stall". To repeat a trial, pass its seed with -clusters 1, or its scenario:
 //
 //	go test -C test -tags long ./clustergen -run MariaDBRegressions -scenario 'delayed@2 events stall'

@@ -6,14 +6,11 @@
 package clustergen_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
-
-	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
@@ -43,11 +40,11 @@ func setEverywhere(setting string) func(cluster, int) func() error {
 }
 
 func postgresOddities() []oddity {
-	return slices.Concat(postgresSyncOddities(), postgresClusterOddities(), postgresStandbyOddities(), postgresReplayOddities())
+	return slices.Concat(ruleOddities(), postgresSyncOddities(), postgresClusterOddities(), postgresStandbyOddities(), postgresReplayOddities())
 }
 
-// postgresSyncOddities excludes the combinations in which commits would block from the start.
-func postgresSyncOddities() []oddity {
+// ruleOddities are the forms of synchronous_standby_names. They exclude the combinations in which commits would block from the start.
+func ruleOddities() []oddity {
 	const rules = "asynchronous unnamed priority-sync one-sync-standby two-acknowledgements stale-name"
 	const absent = " dead-replica removed-wal wrong-password restarted-delayed remote-apply"
 	return []oddity{
@@ -57,6 +54,11 @@ func postgresSyncOddities() []oddity {
 		{name: "one-sync-standby", excludes: strings.Fields(rules + absent + " command-line-sync")},
 		{name: "two-acknowledgements", blocks: true, excludes: strings.Fields(rules + absent + " command-line-sync")},
 		{name: "stale-name", blocks: true, excludes: strings.Fields(rules)},
+	}
+}
+
+func postgresSyncOddities() []oddity {
+	return []oddity{
 		{name: "command-line-sync", excludes: []string{"patroni-leftovers"}},
 		{name: "remote-apply", excludes: []string{"dead-replica", "removed-wal", "wrong-password"}, apply: setEverywhere("synchronous_commit = remote_apply")},
 		{name: "remote-write", excludes: []string{"remote-apply"}, apply: setEverywhere("synchronous_commit = remote_write")},
@@ -93,13 +95,13 @@ func postgresClusterOddities() []oddity {
 			p.SQL("BEGIN; INSERT INTO ledger VALUES (-1000); PREPARE TRANSACTION 'forgotten'")
 			c.hold(p, "BEGIN; INSERT INTO ledger VALUES (-1001)")
 		})},
-		{name: "exhausted-primary", late: true, apply: exhaustPostgres},
+		{name: "exhausted-primary", late: true, apply: exhaust},
 	}
 }
 
 func postgresStandbyOddities() []oddity {
 	return []oddity{
-		{name: "exhausted-replica", onReplica: true, late: true, apply: exhaustPostgres},
+		{name: "exhausted-replica", onReplica: true, late: true, apply: exhaust},
 		{name: "no-slot", onReplica: true, apply: onPostgres(func(c *postgresCluster, s *pgtest.Server) func() error {
 			s.Set("primary_slot_name", "")
 			s.Await("SELECT status || coalesce(slot_name, '') FROM pg_stat_wal_receiver", "streaming")
@@ -169,19 +171,6 @@ func writeUntil(c *postgresCluster, s *pgtest.Server, query, want string) {
 		}
 		return nil
 	})
-}
-
-// exhaustPostgres takes all ordinary connections of a server, after the application's own.
-func exhaustPostgres(generic cluster, server int) func() error {
-	c := generic.(*postgresCluster)
-	testkit.Must(c.t, c.use(c.t.Context(), server, func(*pgx.Conn) error { return nil }))
-	for {
-		conn, err := c.connect(c.t.Context(), server)
-		if err != nil {
-			return nil
-		}
-		c.t.Cleanup(func() { conn.Close(context.Background()) })
-	}
 }
 
 // removeWAL makes all other servers remove the WAL that a standby needs.

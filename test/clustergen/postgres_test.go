@@ -11,7 +11,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -50,15 +49,9 @@ func postgresEngine() engine {
 // postgresCluster is a cluster of PostgreSQL servers, each with its own replication login.
 type postgresCluster struct {
 	*pgtest.Cluster
-	t       *testing.T
-	clients []*postgresClient
-	lastID  int
-}
-
-// postgresClient is the application's session on one server.
-type postgresClient struct {
-	mu   sync.Mutex
-	conn *pgx.Conn
+	t *testing.T
+	*application
+	lastID int
 }
 
 func startPostgres(t *testing.T, l layout) *postgresCluster {
@@ -76,9 +69,9 @@ func startPostgres(t *testing.T, l layout) *postgresCluster {
 	if l.has("cascade") {
 		c.addStandby(l, "c1", c.Servers[1])
 	}
+	c.application = newApplication(t, len(c.Servers), c.connect)
 	setting := syncSetting(l, names)
 	for _, s := range c.Servers {
-		c.clients = append(c.clients, &postgresClient{})
 		if l.has("unnamed") {
 			c.restartWith(s, "cluster_name = ''")
 		}
@@ -87,13 +80,6 @@ func startPostgres(t *testing.T, l layout) *postgresCluster {
 			c.restartWith(s)
 		}
 	}
-	t.Cleanup(func() {
-		for _, client := range c.clients {
-			if client.conn != nil {
-				client.conn.Close(context.Background())
-			}
-		}
-	})
 	p.Set("synchronous_standby_names", setting)
 	c.awaitStreams()
 	return c
@@ -210,27 +196,6 @@ func (c *postgresCluster) connect(ctx context.Context, server int) (*pgx.Conn, e
 	}
 	cfg.Password = pgtest.Password
 	return pgx.ConnectConfig(ctx, cfg)
-}
-
-// use calls a function with the application's session, which it opens if necessary.
-func (c *postgresCluster) use(ctx context.Context, server int, do func(*pgx.Conn) error) (err error) {
-	client := c.clients[server]
-	client.mu.Lock()
-	defer client.mu.Unlock()
-	if client.conn == nil || client.conn.IsClosed() {
-		if client.conn, err = c.connect(ctx, server); err != nil {
-			return err
-		}
-	}
-	return do(client.conn)
-}
-
-func (c *postgresCluster) write(ctx context.Context, server int, id int64) error {
-	insert := func(conn *pgx.Conn) error {
-		_, err := conn.Exec(ctx, fmt.Sprintf("INSERT INTO ledger VALUES (%d)", id))
-		return err
-	}
-	return c.use(ctx, server, insert)
 }
 
 func (c *postgresCluster) rows(ctx context.Context, server int) (ids []int64, err error) {

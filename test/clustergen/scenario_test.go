@@ -27,7 +27,7 @@ var (
 )
 
 func engines() []engine {
-	return []engine{mysqlEngine(mysqltest.MariaDB), mysqlEngine(mysqltest.MySQL), postgresEngine()}
+	return []engine{mysqlEngine(mysqltest.MariaDB), mysqlEngine(mysqltest.MySQL), postgresEngine(), openGaussEngine()}
 }
 
 // engine is a database with its oddities.

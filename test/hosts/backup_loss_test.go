@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // TestBackupOfAReplacedPrimaryFails cuts the primary off while its backup program runs.
@@ -34,24 +36,26 @@ func TestBackupOfAReplacedPrimaryFails(t *testing.T) {
 
 // TestRestoreInPlaceReportsUnarchivedCommits sets the data aside after a clean stop, and after a crash.
 func TestRestoreInPlaceReportsUnarchivedCommits(t *testing.T) {
-	n := startWithBackup(t, "pg_basebackup")
-	if n == nil {
-		return
+	fixture.EachEngine(t, newWithBaseBackup, (*newcomer).setUnarchivedCommitsAside)
+}
+
+func (n *newcomer) setUnarchivedCommitsAside() {
+	if !n.IsOpenGauss() {
+		defer n.db.Pause()()
 	}
-	defer n.db.Pause()()
 	first, procedure := n.Hosts[0], n.inPlace()
 	procedure.StopCluster()
 	n.Stop(syscall.SIGTERM, n.Hosts...)
 	for _, h := range n.Hosts {
 		if plan := n.enter(h, "gausskit set-aside --dry-run"); strings.Contains(plan, "Risk") {
-			t.Errorf("the plan of %s has a risk after a clean stop:\n%s", h.Name, plan)
+			n.Errorf("the plan of %s has a risk after a clean stop:\n%s", h.Name, plan)
 		}
 	}
 
 	n.Boot(n.Hosts...)
 	n.AwaitOutput(first, 0, "", "start", "--yes")
 	primary := n.awaitFullRedundancy()
-	n.query("CREATE TABLE unarchived ()")
+	n.query("CREATE TABLE unarchived (n int)")
 	// The archive does not keep what the shutdown adds to it, as if the primary had crashed.
 	n.enter(primary, "cp -a /mnt/backup/wal /mnt/backup/wal.kept")
 	n.Stop(syscall.SIGTERM, n.Others(primary)...)
@@ -61,6 +65,6 @@ func TestRestoreInPlaceReportsUnarchivedCommits(t *testing.T) {
 		n.Expect(h, 0, "Risk: the archive may lack", "set-aside", "--dry-run")
 	}
 	procedure.SetAside()
-	procedure.Restore("run: [/bin/cp, -a, /mnt/backup/latest/., .]")
+	procedure.Restore("run: [/bin/cp, -a, /mnt/backup/latest/., .]" + fixture.ForEngine(n.Engine, "", ", walCommand: cp /mnt/backup/wal/%f %p"))
 	n.AwaitOutput(first, 0, "the restore lacks commits that are in", "status", "-o", "json")
 }

@@ -172,15 +172,19 @@ func TestRestoreFromABaseBackup(t *testing.T) {
 	fixture.EachEngine(t, newNewcomer, (*newcomer).restoreBaseBackup)
 }
 
-func (n *newcomer) restoreBaseBackup() {
-	first := n.Hosts[0]
+func (n *newcomer) startWithBaseBackup() {
 	n.oldNew = []string{"pg_switch_wal", "pg_switch_" + n.Engine.WAL()}
 	n.writeFiles("")
-	n.enter(first, "install -d -o "+n.Engine.User()+" /mnt/backup /mnt/backup/wal")
+	n.enter(n.Hosts[0], "install -d -o "+n.Engine.User()+" /mnt/backup /mnt/backup/wal")
 	n.addKeys(n.example(backupManual, fixture.ForEngine(n.Engine, "pg_basebackup", "gs_basebackup")))
 	n.start()
 	n.healthy(n.Hosts...)
 	n.enter(n.awaitFullRedundancy(), "gausskit backup")
+}
+
+func (n *newcomer) restoreBaseBackup() {
+	first := n.Hosts[0]
+	n.startWithBaseBackup()
 	n.enter(first, "gausskit switchover")
 	restored := n.ChangeTables()
 	n.query("CREATE TABLE steps AS SELECT 1 AS n")

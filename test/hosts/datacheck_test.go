@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // damagePage overwrites the first page of a relation's file.
@@ -27,10 +29,10 @@ func (l *lab) damagePage(h *host, file string) {
 // TestOperationsCheckTheirResult follows docs/operate/verify.md: first a rewound member is damaged, and
 // then the primary from which a member is copied.
 func TestOperationsCheckTheirResult(t *testing.T) {
-	l := newLab(t)
-	if l == nil {
-		return
-	}
+	fixture.EachEngine(t, newLabOn, (*lab).checkRewindAndCopy)
+}
+
+func (l *lab) checkRewindAndCopy() {
 	l.create()
 	old := l.awaitFullRedundancy()
 	l.onSocket(old, `CREATE TABLE "Old Orders" AS SELECT generate_series(1, 1000) n`)
@@ -39,8 +41,8 @@ func TestOperationsCheckTheirResult(t *testing.T) {
 	l.onSocket(old, "CHECKPOINT") // so that neither recovery nor pg_rewind rewrites the table
 	l.verify("the table was created")
 
-	old.Unplug(t)
-	l.onSocket(old, "SET synchronous_commit = local; CREATE TABLE diverged ()")
+	old.Unplug(l.T)
+	l.onSocket(old, "SET synchronous_commit = local; CREATE TABLE diverged (n int)")
 	l.PowerOff(old)
 	l.damagePage(old, file)
 	l.verify("a failover")
@@ -59,7 +61,7 @@ func TestOperationsCheckTheirResult(t *testing.T) {
 	l.PowerOff(standby)
 	l.AwaitOutput(primary, 7, "[writes-blocked", "status", "--check")
 	if names := l.onSocket(primary, "SHOW synchronous_standby_names"); strings.Contains(names, old.Name) {
-		t.Fatalf("synchronous_standby_names is %q, want it without the damaged %s", names, old.Name)
+		l.Fatalf("synchronous_standby_names is %q, want it without the damaged %s", names, old.Name)
 	}
 	l.Expect(primary, 7, "[data-damaged", "status", "--check")
 	l.Boot(standby)
@@ -70,12 +72,9 @@ func TestOperationsCheckTheirResult(t *testing.T) {
 	l.damagePage(primary, file)
 	l.Expect(primary, 4, "was not replaced", "reinit", old.Name, "-y")
 	l.AwaitOutput(primary, 3, "only intact copy", "reinit", old.Name, "-y")
-	l.Expect(primary, 4, "the data was copied, but its data is damaged", "reinit", old.Name, "--force", "-y")
-	l.AwaitOutput(primary, 7, "the primary has the same damage", "status", "--check")
-	l.Expect(primary, 3, "only intact copy", "reinit", standby.Name, "-y")
-	l.PowerOff(standby)
-	l.verify("only members with the same damage are left")
-	l.Boot(standby)
+	if !l.IsOpenGauss() { // its server refuses to send a page with a wrong checksum
+		l.forceCopyOfDamage(primary, old, standby)
+	}
 	l.AwaitOutput(primary, 0, standby.Name+" is the primary", "switchover", standby.Name, "-y")
 	l.AwaitOutput(primary, 0, "done", "reinit", primary.Name, "-y", "--force")
 	l.AwaitOutput(primary, 0, "done", "reinit", old.Name, "-y")
@@ -83,16 +82,25 @@ func TestOperationsCheckTheirResult(t *testing.T) {
 	l.verify("the damaged members were copied from the intact one")
 	for _, h := range l.Hosts {
 		if rows := l.onSocket(h, `SELECT count(*) FROM "Old Orders"`); rows != "1000" {
-			t.Errorf("%s has %s rows, want 1000", h.Name, rows)
+			l.Errorf("%s has %s rows, want 1000", h.Name, rows)
 		}
 	}
 }
 
+func (l *lab) forceCopyOfDamage(primary, old, standby *host) {
+	l.Expect(primary, 4, "the data was copied, but its data is damaged", "reinit", old.Name, "--force", "-y")
+	l.AwaitOutput(primary, 7, "the primary has the same damage", "status", "--check")
+	l.Expect(primary, 3, "only intact copy", "reinit", standby.Name, "-y")
+	l.PowerOff(standby)
+	l.verify("only members with the same damage are left")
+	l.Boot(standby)
+}
+
 func TestDamagedIndexesDoNotPreventAFailover(t *testing.T) {
-	l := newLab(t)
-	if l == nil {
-		return
-	}
+	fixture.EachEngine(t, newLabOn, (*lab).failOverWithDamagedIndexes)
+}
+
+func (l *lab) failOverWithDamagedIndexes() {
 	l.create()
 	old := l.awaitFullRedundancy()
 	l.onSocket(old, "CREATE TABLE items AS SELECT generate_series(1, 1000) n; CREATE INDEX items_n ON items (n)")
@@ -119,19 +127,32 @@ func TestDamagedIndexesDoNotPreventAFailover(t *testing.T) {
 // TestUpgradeAndRestoreAreChecked damages a stopped database. The damage must be found when the
 // database starts with a newer minor release, and when a copy of it is restored.
 func TestUpgradeAndRestoreAreChecked(t *testing.T) {
-	older := os.Getenv("OLDPGBIN")
-	if older == "" {
-		t.Skip("OLDPGBIN is not set to an older minor release")
+	fixture.EachEngine(t, newLabOn, (*lab).checkUpgradeAndRestore)
+}
+
+// minorReleases returns the key of the member file that selects an older and a newer minor release. For openGauss, the
+// newer one is a copy of the programs with another version number.
+func (l *lab) minorReleases() (older, newer string) {
+	if l.IsOpenGauss() {
+		home := fixture.GaussHome(l)
+		l.shell(`mkdir home; ln -s "$0"/* home; rm home/bin; cp -rL "$0"/bin home`, home)
+		l.shell(`perl -0777 -pi -e '($series, $patch) = /\(openGauss (\d\.\d\.)(\d) build/; s/\Q$series$patch\E(?=\0| build)/${series}9/g' home/bin/gaussdb`)
+		return "programs: " + home + ", ", "programs: " + l.Path("home") + ", "
 	}
-	l := newLab(t)
-	if l == nil {
-		return
+	if os.Getenv("OLDPGBIN") == "" {
+		l.Skip("OLDPGBIN is not set to an older minor release")
 	}
+	return "programs: " + os.Getenv("OLDPGBIN") + ", ", ""
+}
+
+func (l *lab) checkUpgradeAndRestore() {
+	older, newer := l.minorReleases()
 	h, backup := l.Hosts[0], l.Path("backup")
-	configure := func(oldNew ...string) {
-		l.write(h, l.memberFile(), append(oldNew, l.storeLine(), "store: {embedded: {}}", "{k: 1, quorum: true}", "{k: 0}")...)
+	configure := func(programs string, oldNew ...string) {
+		l.write(h, l.memberFile(), append(oldNew, l.storeLine(), "store: {embedded: {}}", "{k: 1, quorum: true}", "{k: 0}",
+			"server: {", "engine: "+l.Engine.String()+"\nserver: {"+programs, "scram-sha-256", l.Engine.PasswordMethod())...)
 	}
-	configure("server: {", "server: {programs: "+older+", ")
+	configure(older)
 	l.Boot(h)
 	l.AwaitOutput(h, 0, `"serverVersion"`, "status", "--check", "-o", "json")
 	l.onSocket(h, "CREATE TABLE items AS SELECT generate_series(1, 1000) n")
@@ -141,7 +162,7 @@ func TestUpgradeAndRestoreAreChecked(t *testing.T) {
 	l.damagePage(h, file)
 	l.Must(exec.Command("cp", "-a", filepath.Join(h.Dir, "data"), backup).Run())
 
-	configure()
+	configure(newer)
 	l.Boot(h)
 	l.AwaitOutput(h, 0, "m1 is the primary", "start", "-y")
 	l.AwaitOutput(h, 7, "public.items", "status", "--check")
@@ -151,7 +172,10 @@ func TestUpgradeAndRestoreAreChecked(t *testing.T) {
 
 	l.PowerOff(h)
 	l.replaceDisk(h)
-	configure("setup:\n", "setup:\n  restore: {run: [/bin/cp, -a, "+backup+"/., .], walCommand: none}\n",
+	if l.IsOpenGauss() {
+		l.FormatVolumes(h)
+	}
+	configure(newer, "setup:\n", "setup:\n  restore: {run: [/bin/cp, -a, "+backup+"/., .], walCommand: none}\n",
 		"  roles: [", "  #roles: [", "  databases: [", "  #databases: [")
 	l.Boot(h)
 	l.AwaitOutput(h, 7, "public.items", "status", "--check")

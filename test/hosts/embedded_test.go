@@ -9,8 +9,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
-	"syscall"
 	"testing"
 	"time"
 
@@ -76,43 +74,6 @@ func (l *lab) makePrimary(h *host) {
 		return errors.New(out)
 	})
 	l.healthy(l.Hosts...)
-}
-
-func TestEmbeddedWitnessKeepsTheMajority(t *testing.T) {
-	l := newLab(t)
-	if l == nil {
-		return
-	}
-	members, witness := l.Hosts[:2], l.Hosts[2]
-	witness.Name = "w1"
-	l.write(witness, l.block(storePage, "witness: true\n"))
-	for _, h := range members {
-		l.write(h, l.memberFile(), "m3=", "w1=", "settings:\n  durability: {k: 1, quorum: true}\n", l.block(storePage, "settings:\n  durability: {k: 1, degrade"))
-	}
-	l.Boot(l.Hosts...)
-	l.healthy(members...)
-	l.startWriter(members...)
-
-	for _, lost := range []string{"the primary", "the standby", "the witness"} {
-		h := witness
-		if lost != "the witness" {
-			primary := slices.Index(members, l.primary())
-			h = map[string]*host{"the primary": members[primary], "the standby": members[1-primary]}[lost]
-		}
-		l.PowerOff(h)
-		l.verify(lost + " lost power")
-		if h == witness {
-			l.AwaitOutput(members[0], 7, "store node w1 is unreachable", "status", "--check")
-			l.verify("the witness stayed down")
-		}
-		l.Boot(h)
-		l.healthy(members...)
-	}
-
-	l.Expect(members[0], 3, "stop that member first", "remove", "w1", "--yes")
-	l.Stop(syscall.SIGTERM, witness)
-	l.Expect(members[0], 0, "Removed w1 from the store", "remove", "w1", "--yes")
-	l.AwaitOutput(members[0], 0, "2 of 2 voters", "store", "status", "--check")
 }
 
 // TestEmbeddedMoveFromAndToEtcd moves a running cluster from an external etcd to the embedded store and back.

@@ -18,16 +18,17 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // TestPgBouncerSettings covers the settings that interfere with a pause. Two processes share a port, and have a min_pool_size.
 func TestPgBouncerSettings(t *testing.T) {
-	l := recipeLab(t, *pgBouncerProgram, "psql")
-	if l == nil {
-		return
-	}
-	l.startMembers("settings:\n", "drainTimeout: 10s\nsettings:\n")
+	fixture.EachEngine(t, newPoolerLab, (*lab).tryPgBouncerSettings)
+}
+
+func (l *lab) tryPgBouncerSettings() {
+	l.startPooledMembers(patientDrain)
 	both := []*pooler{l.startSharingBouncer("a"), l.startSharingBouncer("b")}
 	p := both[0]
 	sockets := []string{"postgres://pgbouncer@127.0.0.1:6432", "host=" + p.socketDir + " --pgbouncer host=" + both[1].socketDir}

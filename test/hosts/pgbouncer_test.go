@@ -37,6 +37,24 @@ type pooler struct {
 	bouncer, proxy *fixture.Process
 }
 
+// newPoolerLab is like newLabOn, for a test that needs PgBouncer.
+func newPoolerLab(t *testing.T, e fixture.Engine) *lab {
+	l := recipeLab(t, *pgBouncerProgram, "psql")
+	if l != nil {
+		l.Use(e)
+	}
+	return l
+}
+
+// startPooledMembers starts a cluster that PgBouncer can log in to, with further keys.
+func (l *lab) startPooledMembers(keys string) {
+	if l.IsOpenGauss() {
+		l.startMembers("access: [", "parameters: {password_encryption_type: 1}, access: [", "settings:\n", keys+patientSettings)
+		return
+	}
+	l.startMembers("settings:\n", keys+"settings:\n")
+}
+
 // startPooler starts the pair with the number n.
 func (l *lab) startPooler(n int) *pooler {
 	p := &pooler{lab: l, port: fmt.Sprint(6432 + n), upstream: fmt.Sprint(5010 + n)}
@@ -142,11 +160,11 @@ func (l *lab) pgBouncerPrepares() bool {
 // TestPgBouncerRecipe covers long transactions, and the failures that the manual lists. The second
 // application host has no faults of its own.
 func TestPgBouncerRecipe(t *testing.T) {
-	l := recipeLab(t, *pgBouncerProgram, "psql")
-	if l == nil {
-		return
-	}
-	l.startMembers("settings:\n", "drainTimeout: 6s\nsettings:\n")
+	fixture.EachEngine(t, newPoolerLab, (*lab).followPgBouncerRecipe)
+}
+
+func (l *lab) followPgBouncerRecipe() {
+	l.startPooledMembers("drainTimeout: 6s\n")
 	faulty, sound := l.startPooler(0), l.startPooler(1)
 	affected, bystander := faulty.startWriter(), sound.startWriter()
 	verify := func(after string, spared ...*fixture.Writer) {
@@ -154,7 +172,7 @@ func TestPgBouncerRecipe(t *testing.T) {
 		bystander.Verify(after)
 		for _, w := range spared {
 			if n := w.Outages.Load(); n != 0 {
-				t.Fatalf("%s: %d errors through %s", after, n, w.Name)
+				l.Fatalf("%s: %d errors through %s", after, n, w.Name)
 			}
 		}
 	}
@@ -190,14 +208,16 @@ func TestPgBouncerRecipe(t *testing.T) {
 	}).Kill()
 
 	l.settled()
-	sound.writeDuring(func() { l.SignalServer(syscall.SIGKILL, l.awaitFullRedundancy()) })
+	// A killed openGauss server still accepts connections while its memory is freed, so it interrupts a login.
+	sound.writeDuring(l.IsOpenGauss(), func() { l.SignalServer(syscall.SIGKILL, l.awaitFullRedundancy()) })
 	verify("a killed server")
-	sound.writeDuring(func() { l.PowerOff(l.awaitFullRedundancy()) })
+	sound.writeDuring(false, func() { l.PowerOff(l.awaitFullRedundancy()) })
 	verify("a power failure")
 }
 
-// writeDuring begins transactions throughout an outage. Only those on existing server connections may fail.
-func (p *pooler) writeDuring(fault func()) {
+// writeDuring begins transactions throughout an outage. Only those on existing server connections may fail, and
+// those that PgBouncer rejects if the fault interrupts one of its logins.
+func (p *pooler) writeDuring(interruptsLogin bool, fault func()) {
 	const clients = 50
 	l := p.lab
 	l.replicating(l.Hosts...)
@@ -214,7 +234,8 @@ func (p *pooler) writeDuring(fault func()) {
 	var failed atomic.Int64
 	for _, conn := range conns {
 		all.Go(func() {
-			if _, err := conn.Exec(l.Context(), "SELECT txid_current()"); err != nil {
+			_, err := conn.Exec(l.Context(), "SELECT txid_current()")
+			if err != nil && !(interruptsLogin && strings.Contains(err.Error(), "server_login_retry")) {
 				l.Note("failure %d: %v", failed.Add(1), err)
 			}
 		})

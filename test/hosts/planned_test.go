@@ -233,7 +233,7 @@ func (l *lab) startPooledPostgres() (first *pooler, clients []strictClient, upgr
 
 // startPooledOpenGauss is like startPooledPostgres, with one application. TestUpgradeOpenGaussCatalogs has the upgrades.
 func (l *lab) startPooledOpenGauss() (*pooler, []strictClient, map[int]func()) {
-	l.startMembers("access: [", "parameters: {password_encryption_type: 1}, access: [", "settings:\n", patientDrain+patientSettings)
+	l.startPooledMembers(patientDrain)
 	p := l.startPooler(0)
 	clients := []strictClient{l.startPgbench(p, "simple", "-Msimple")}
 	l.changeWithLongTransaction(p)

@@ -30,7 +30,8 @@ func (n *newcomer) install(program string) {
 func (n *newcomer) installNewestRelease() (released, current string) {
 	releases := version.Releases()
 	released, current = fixture.Released(n.T, releases[len(releases)-1].Commit, "cmd/gausskit"), n.Path("current")
-	n.Must(os.Link(n.Program, current))
+	n.Must(os.Symlink(n.Program, current))
+	n.Program = n.Path("installed") // the file of -program must not be replaced
 	n.install(released)
 	return released, current
 }
@@ -43,18 +44,20 @@ func (n *newcomer) addDirectoryRepository() {
 // TestStoredDataOfTheNewestRelease lets that release write the member files, certificates, store and backup
 // repository of a cluster. This version must use all of them, and the release must accept the result.
 func TestStoredDataOfTheNewestRelease(t *testing.T) {
-	fixture.Programs(t, "pgbackrest")
-	n := newNewcomer(t, fixture.PostgreSQL)
-	if n == nil {
-		return
+	fixture.EachEngine(t, newNewcomer, (*newcomer).useStoredData)
+}
+
+func (n *newcomer) useStoredData() {
+	if !n.IsOpenGauss() {
+		fixture.Programs(n, "pgbackrest")
 	}
 	released, current := n.installNewestRelease()
 	n.writeFiles("")
 	n.addDirectoryRepository()
-	n.Boot(n.Hosts...)
+	n.start()
 	before := n.awaitBackups(1)
 	n.healthy(n.Hosts...)
-	n.query("CREATE TABLE steps (); INSERT INTO steps DEFAULT VALUES")
+	n.query("CREATE TABLE steps (n int); INSERT INTO steps DEFAULT VALUES")
 
 	for i, program := range []string{current, released} {
 		n.install(program)
@@ -66,13 +69,13 @@ func TestStoredDataOfTheNewestRelease(t *testing.T) {
 		n.enter(n.Hosts[0], "gausskit switchover")
 		n.query("INSERT INTO steps DEFAULT VALUES")
 		if got, want := n.query("SELECT count(*) FROM steps"), fmt.Sprint(i+2); got != want {
-			t.Errorf("under %s, the table has %s rows, want %s", program, got, want)
+			n.Errorf("under %s, the table has %s rows, want %s", program, got, want)
 		}
 		n.enter(n.awaitFullRedundancy(), "gausskit backup")
 		after := n.awaitBackups(len(before.Backups) + 1)
 		for _, old := range before.Backups {
 			if !slices.ContainsFunc(after.Backups, func(b member.StoredBackup) bool { return b.Label == old.Label }) {
-				t.Errorf("under %s, the list %+v lacks the backup %s", program, after.Backups, old.Label)
+				n.Errorf("under %s, the list %+v lacks the backup %s", program, after.Backups, old.Label)
 			}
 		}
 		before = after

@@ -164,14 +164,40 @@ func TestVerifyBaseBackup(t *testing.T) {
 	n.checkUntidy("the verifications", n.Hosts...)
 }
 
-// markPoint creates the restore point of the manual, and pauses the workload after some more writes.
-func (n *newcomer) markPoint() (point untidy.Mark, resume func()) {
-	resume = n.db.Pause()
-	point = n.db.Mark()
-	n.enter(n.awaitFullRedundancy(), n.example(backupManual, "pg_create_restore_point"))
+// markPoint creates the restore point of the manual, and pauses the workload after some more writes. The results check the rows
+// after a restore to that point, and after its undo.
+func (n *newcomer) markPoint() (isRestored, isUndone func()) {
+	create := func() { n.enter(n.awaitFullRedundancy(), n.example(backupManual, "pg_create_restore_point")) }
+	if n.IsOpenGauss() {
+		tables := n.ChangeTables()
+		create()
+		n.archiveAll(n.Engine.WAL())
+		later := n.ChangeTables()
+		return func() { n.ExpectTables(tables) }, func() { n.ExpectTables(later) }
+	}
+	resume := n.db.Pause()
+	point := n.db.Mark()
+	create()
 	resume()
 	n.checkUntidy("the restore point", n.Hosts...)
-	return point, n.db.Pause()
+	resume = n.db.Pause()
+	n.Cleanup(resume)
+	return func() { n.isRestored(point) }, func() {
+		resume()
+		n.checkUntidy("the undo", n.Hosts...)
+	}
+}
+
+// newWithBaseBackup starts a cluster with the untidy database, and a backup by the engine's own program.
+func newWithBaseBackup(t *testing.T, e fixture.Engine) *newcomer {
+	if e == fixture.PostgreSQL {
+		return startWithBackup(t, "pg_basebackup")
+	}
+	n := newNewcomer(t, e)
+	if n != nil {
+		n.startWithBaseBackup()
+	}
+	return n
 }
 
 // inPlace returns the procedure for a restore on the same hosts.
@@ -196,8 +222,7 @@ func TestRestoreInPlaceAfterAFailedAttempt(t *testing.T) {
 		return
 	}
 	first := n.Hosts[0]
-	point, resume := n.markPoint()
-	defer resume()
+	isRestored, _ := n.markPoint()
 	n.query("DROP TABLE untidy.history CASCADE")
 	procedure := n.inPlace()
 	procedure.StopCluster()
@@ -210,19 +235,18 @@ func TestRestoreInPlaceAfterAFailedAttempt(t *testing.T) {
 	n.AwaitOutput(first, 0, "set the files aside on every host", "status", "-o", "json")
 	procedure.SetAside()
 	procedure.Restore(keys + "before-migration-42")
-	n.isRestored(point)
+	isRestored()
 }
 
-// TestRestoreInPlaceAndUndo follows the manual with pg_basebackup, at first without some of its steps, and
+// TestRestoreInPlaceAndUndo follows the manual with a base backup, at first without some of its steps, and
 // then returns to the old database.
 func TestRestoreInPlaceAndUndo(t *testing.T) {
-	n := startWithBackup(t, "pg_basebackup")
-	if n == nil {
-		return
-	}
+	fixture.EachEngine(t, newWithBaseBackup, (*newcomer).restoreInPlaceAndUndo)
+}
+
+func (n *newcomer) restoreInPlaceAndUndo() {
 	first := n.Hosts[0]
-	point, resume := n.markPoint()
-	defer resume()
+	isRestored, isUndone := n.markPoint()
 	procedure := n.inPlace()
 	procedure.StopCluster()
 	n.Stop(syscall.SIGTERM, n.Hosts...)
@@ -231,7 +255,7 @@ func TestRestoreInPlaceAndUndo(t *testing.T) {
 		n.enter(h, "mv /var/lib/gausskit/data /var/lib/gausskit/by-hand; rm -r /var/lib/gausskit/data.store")
 	}
 	n.Boot(n.Hosts...)
-	n.AwaitOutput(first, 0, "set the files aside on every host", "status")
+	n.AwaitOutput(first, 0, `"gausskit set-aside" on m1`, "status")
 	n.Stop(syscall.SIGTERM, n.Hosts...)
 	for _, h := range n.Hosts {
 		n.enter(h, "cd /var/lib/gausskit; rm -rf data; mv by-hand data")
@@ -239,7 +263,7 @@ func TestRestoreInPlaceAndUndo(t *testing.T) {
 
 	ids := procedure.SetAside()
 	n.Boot(n.Hosts...) // the member files already have the target
-	n.isRestored(point)
+	isRestored()
 
 	n.Stop(syscall.SIGTERM, n.Hosts...)
 	n.Expect(first, 3, ids[0], "set-aside", "--yes", "--undo", "20200101-000000")
@@ -248,6 +272,5 @@ func TestRestoreInPlaceAndUndo(t *testing.T) {
 	}
 	n.Boot(n.Hosts...)
 	n.AwaitOutput(first, 0, "", "start", "--yes")
-	resume()
-	n.checkUntidy("the undo", n.Hosts...)
+	isUndone()
 }

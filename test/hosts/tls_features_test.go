@@ -20,11 +20,13 @@ import (
 )
 
 // newSecured is like newNewcomer, for the tests that combine TLS with another feature.
-func newSecured(t *testing.T) *newcomer {
+func newSecured(t *testing.T) *newcomer { return newSecuredOn(t, fixture.PostgreSQL) }
+
+func newSecuredOn(t *testing.T, e fixture.Engine) *newcomer {
 	if !*encrypted {
 		t.Skip("combines TLS with another feature; needs the flag -tls")
 	}
-	return newNewcomer(t, fixture.PostgreSQL)
+	return newNewcomer(t, e)
 }
 
 // TestSecuredLease changes the store's secret in lease mode, where the primary depends on the store. It then
@@ -86,16 +88,21 @@ func isStoreNode(pid int) bool {
 
 // TestSecuredSites pairs two clusters with different authorities, and switches over.
 func TestSecuredSites(t *testing.T) {
-	n := newSecured(t)
-	if n == nil {
-		return
+	fixture.EachEngine(t, newSecuredOn, (*newcomer).pairTwoAuthorities)
+}
+
+func (n *newcomer) pairTwoAuthorities() {
+	north, south, wire := n.Hosts[0], n.Hosts[1], hostlab.Capture(n.T)
+	n.enter(north, "gausskit init --tls --cluster north m1=10.0.0.11 --engine "+n.Engine.String())
+	n.enter(south, "gausskit init --tls --cluster south m2=10.0.0.12 --engine "+n.Engine.String())
+	if n.IsOpenGauss() {
+		for h, other := range map[*host]*host{north: south, south: north} {
+			n.Configure(h, n.Replace(n.ReadFile(h.File), "replication:\n", "replication:\n  otherCluster: ['"+other.Address()+"']\n"))
+		}
 	}
-	north, south, wire := n.Hosts[0], n.Hosts[1], hostlab.Capture(t)
-	n.enter(north, "gausskit init --tls --cluster north m1=10.0.0.11")
-	n.enter(south, "gausskit init --tls --cluster south m2=10.0.0.12")
 	n.enter(north, "scp /etc/gausskit/secrets/replication-password 10.0.0.12:/etc/gausskit/secrets")
 	n.Boot(north, south)
-	n.AwaitOutput(north, 0, "SELECT 1", "sql", "CREATE TABLE cards AS SELECT upper('a confidential row')")
+	n.AwaitOutput(north, 0, "", "status", "--check")
 	n.AwaitOutput(south, 0, "", "status", "--check")
 	authorities := n.ReadFile(n.localize(north, clusterCA)) + n.ReadFile(n.localize(south, clusterCA))
 	for _, h := range []*host{north, south} {
@@ -104,9 +111,11 @@ func TestSecuredSites(t *testing.T) {
 	}
 	n.enter(north, "gausskit sdr start -m primary --yes --partner south --partner-config "+south.File)
 	n.AwaitOutput(south, 0, "", "status", "--check")
+	n.readable(wire, fixture.ForEngine(n.Engine, nil, []string{"copy"})...)
+	n.Expect(north, 0, "", "sql", "CREATE TABLE cards AS SELECT upper('a confidential row')")
 	n.AwaitOutput(south, 0, "", "sdr", "switchover", "-m", "primary", "--yes", "--partner", "north", "--partner-config", north.File)
-	n.AwaitOutput(south, 0, "INSERT", "sql", "INSERT INTO cards TABLE cards")
-	n.AwaitOutput(north, 0, "(2 rows)", "sql", "TABLE cards")
+	n.AwaitOutput(south, 0, "INSERT", "sql", "INSERT INTO cards SELECT * FROM cards")
+	n.AwaitOutput(north, 0, "(2 rows)", "sql", "SELECT * FROM cards")
 	n.readable(wire)
 }
 

@@ -27,9 +27,16 @@ import (
 // report the state of both clusters, the data that a failover would lose, and a missed recovery
 // point objective (RPO). Finally, the standby cluster is stopped and started.
 func TestMembersReportBothClusters(t *testing.T) {
-	fixture.Postgres(t)
-	s := fixture.NewLab(t)
-	ports, err := freeport.Take(4)
+	fixture.EachEngine(t, func(t *testing.T, e fixture.Engine) *fixture.Lab {
+		l := fixture.NewLab(t)
+		l.Engine = e
+		return l
+	}, reportBothClusters)
+}
+
+func reportBothClusters(s *fixture.Lab) {
+	t := s.T
+	ports, err := freeport.Take(4, 1, 2, 4, 5)
 	s.Must(err)
 	names := [2]string{"north", "south"}
 	var stores [2]member.Store
@@ -42,11 +49,16 @@ func TestMembersReportBothClusters(t *testing.T) {
 		listen[i] = fmt.Sprint("127.0.0.1:", ports[i+2])
 		cfg := member.Config{
 			Cluster: name, Name: "m1", Address: fmt.Sprint("127.0.0.1:", ports[i]), DataDir: s.Path(name), Store: stores[i],
-			Replication: member.Replication{Password: member.ClearSecret("between members")},
+			Replication: member.Replication{Password: member.ClearSecret("Between_members1")},
 			Server:      member.Server{Parameters: map[string]string{"shared_buffers": "16MB", "fsync": "off"}},
 			HTTP:        member.HTTP{Listen: listen[i], OpenRead: true},
 			Partner:     &member.Partner{Cluster: names[1-i], Store: &stores[1-i], RPO: ha.Duration(time.Millisecond)}, // below the measurement resolution
 			Log:         member.Log{File: s.Path(name + ".log")},
+		}
+		if s.IsOpenGauss() {
+			cfg.Engine, cfg.Server.Programs = member.OpenGauss, fixture.GaussHome(t)
+			cfg.Server.Parameters["shared_buffers"] = "64MB"
+			cfg.Replication.OtherCluster = []string{fmt.Sprint("127.0.0.1:", ports[1-i])}
 		}
 		if i == 1 {
 			cfg.StandbyOf = &ha.Source{Cluster: names[0], Addresses: []string{fmt.Sprint("127.0.0.1:", ports[0])}}

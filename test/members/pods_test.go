@@ -57,7 +57,7 @@ settings: {durability: {k: 1, quorum: true}}
 
 func podName(i int) string { return fmt.Sprint("m", i+1) }
 
-// onBothEngines runs a test on three PostgreSQL members and on three openGauss members.
+// onBothEngines runs a test on three PostgreSQL members and on three openGauss members, which are simulated unless GAUSSHOME is set.
 func onBothEngines(t *testing.T, test func(*pods)) {
 	if os.Getuid() != 0 {
 		t.Skip("needs root to run members as another user")
@@ -72,9 +72,12 @@ func onBothEngines(t *testing.T, test func(*pods)) {
 		test(newPods(t, program, "", unlisted))
 	})
 	t.Run("opengauss", func(t *testing.T) {
-		home := filepath.Join(fixture.Dir(t), "app")
-		if err := gaussdbsim.InstallPlain(t.Context(), home); err != nil {
-			t.Fatal(err)
+		home := os.Getenv("GAUSSHOME")
+		if !fixture.HasOpenGauss() {
+			home = filepath.Join(fixture.Dir(t), "app")
+			if err := gaussdbsim.InstallPlain(t.Context(), home); err != nil {
+				t.Fatal(err)
+			}
 		}
 		const nobody = 65534
 		test(newPods(t, program, home, nobody))

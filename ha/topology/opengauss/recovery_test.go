@@ -13,6 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/gausskit/gausskit/internal/testinfra/gausstest"
 	"github.com/gausskit/gausskit/internal/testinfra/recoverytest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
@@ -39,21 +40,21 @@ func monitored(t *testing.T, names ...string) recoverytest.Cluster {
 	})
 	modes := map[string]string{} // server mode of each killed server
 	signal := func(name string) func(string) {
-		return func(address string) { l.sh("kill -%s $(head -n 1 %s/postmaster.pid)", name, l.name(address)) }
+		return func(address string) { l.Sh("kill -%s $(head -n 1 %s/postmaster.pid)", name, l.Name(address)) }
 	}
 	c := recoverytest.Cluster{
 		Driver: l.driver, Freeze: signal("STOP"), Thaw: signal("CONT"),
 		Kill: func(address string) {
-			mode, err := query(l.ctx(), address, "SELECT lower(replace(local_role, ' ', '_')) FROM pg_stat_get_stream_replications()")
+			mode, err := gausstest.Query(l.ctx(), address, "SELECT lower(replace(local_role, ' ', '_')) FROM pg_stat_get_stream_replications()")
 			testkit.Must(l.t, err)
 			modes[address] = mode
-			l.kill(address)
+			l.Kill(address)
 		},
-		Start: func(address string) { l.start(l.name(address), modes[address]) },
+		Start: func(address string) { l.Start(l.Name(address), modes[address]) },
 		Write: func(ctx context.Context, address string, id int64) error {
 			conn, ok := sessions.Load(address)
 			if !ok || conn.(*pgx.Conn).IsClosed() {
-				fresh, err := connect(ctx, address)
+				fresh, err := gausstest.Connect(ctx, address)
 				if err != nil {
 					return err
 				}
@@ -64,7 +65,7 @@ func monitored(t *testing.T, names ...string) recoverytest.Cluster {
 			return err
 		},
 		Rows: func(ctx context.Context, address string) (ids []int64, err error) {
-			conn, err := connect(ctx, address)
+			conn, err := gausstest.Connect(ctx, address)
 			if err != nil {
 				return nil, err
 			}
@@ -74,8 +75,8 @@ func monitored(t *testing.T, names ...string) recoverytest.Cluster {
 		},
 		Tune: recoverytest.Overloaded,
 	}
-	for _, name := range l.names {
-		c.Addresses = append(c.Addresses, l.address(name))
+	for _, name := range l.Names {
+		c.Addresses = append(c.Addresses, l.Address(name))
 	}
 	return c
 }
