@@ -139,7 +139,7 @@ func runShard(ctx context.Context, root string, o *options, tests []test, out io
 	if o.shard == "list" {
 		return 0, printShards(out, shards(tests, h))
 	}
-	chosen, err := chooseShard(shards(tests, h), o.shard)
+	chosen, err := chooseShard(tests, h, o.shard)
 	if err != nil {
 		return 2, err
 	}

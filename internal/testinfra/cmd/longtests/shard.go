@@ -58,12 +58,14 @@ func (s *shard) add(t test, r result, cost time.Duration) {
 	s.cost += cost
 }
 
-// chooseShard returns the shard with a number, or for "next" the one that has waited longest for a run. A failing
-// shard therefore does not keep the others from their turn.
-func chooseShard(all []shard, which string) (shard, error) {
-	if which == "next" && len(all) > 0 {
-		return slices.MinFunc(all, func(a, b shard) int { return a.ran.Compare(b.ran) }), nil
+// chooseShard returns the shard with a number, or for "next" a shard of the tests that have waited longest for a run. Neither a
+// failing test nor a boundary that has moved therefore keeps the others from their turn.
+func chooseShard(tests []test, h history, which string) (shard, error) {
+	if which == "next" && len(tests) > 0 {
+		oldestFirst := slices.SortedStableFunc(slices.Values(tests), func(a, b test) int { return h[a.String()].ran.Compare(h[b.String()].ran) })
+		return shards(oldestFirst, h)[0], nil
 	}
+	all := shards(tests, h)
 	n, err := strconv.Atoi(which)
 	if err != nil || n < 1 || n > len(all) {
 		return shard{}, fmt.Errorf("-shard is %q, want next, list, or a number from 1 to %d", which, len(all))

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,17 +23,17 @@ func TestShardsTakeTurns(t *testing.T) {
 	}
 	file, now := filepath.Join(t.TempDir(), "shards.txt"), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
 	runs := map[string]int{}
-	for range 4 { // the tests take longer than assumed, so the boundaries move
+	for range 3 { // the tests take longer than assumed, so the boundaries move
 		h, err := readHistory(file)
 		testkit.Must(t, err)
-		s, err := chooseShard(shards(tests, h), "next")
+		s, err := chooseShard(tests, h, "next")
 		testkit.Must(t, err)
 		rep := &report{outcomes: map[test]outcome{}, costs: map[test]time.Duration{}}
 		for _, each := range s.tests {
 			rep.outcomes[each], rep.costs[each] = passed, 12*time.Second
 			runs[each.name]++
 		}
-		if s.tests[0] == tests[0] {
+		if slices.Contains(s.tests, tests[0]) {
 			rep.outcomes[tests[0]] = failed
 		}
 		now = now.Add(time.Hour)
@@ -43,7 +44,7 @@ func TestShardsTakeTurns(t *testing.T) {
 		}
 	}
 	if len(runs) != len(tests) {
-		t.Errorf("%d tests have run in four turns, want all %d although the first fails", len(runs), len(tests))
+		t.Errorf("%d tests have run in three turns, want all %d although the first fails", len(runs), len(tests))
 	}
 	h, err := readHistory(file)
 	testkit.Must(t, err)
