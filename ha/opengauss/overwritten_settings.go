@@ -4,6 +4,7 @@
 package opengauss
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -18,8 +19,8 @@ import (
 // engine did not start, sends its postgresql.conf to its standbys on each reload. The standbys
 // accept it regardless of their own strategy, and keep only a fixed list of their own lines
 // (conf.IsMemberOwn). That list includes synchronous_standby_names and the replication channels.
-// The other managed settings are the same on all members, except wal_receiver_timeout, which a
-// primary does not need, and unix_socket_directory. The engine rewrites these two.
+// The other managed settings are the same on all members, except the receiver's two timeouts, which a
+// primary does not need, and unix_socket_directory. The engine rewrites these three.
 
 // keeper remembers the settings that this engine configured on a standby, so that they can be
 // restored if they are overwritten.
@@ -27,6 +28,7 @@ type keeper struct {
 	mu        sync.Mutex
 	silence   string // wal_receiver_timeout; "" if there is nothing to maintain
 	asked     string // requested timeout (Upstream.Patience); heartbeats may require a longer one
+	connect   string // wal_receiver_connect_timeout; "" if no timeout was requested
 	checkedAt time.Time
 	busy      bool
 }
@@ -36,6 +38,10 @@ func (k *keeper) configured(d duty, timeout string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.silence, k.asked = "", ""
+	k.connect = ""
+	if d.upstream.Patience > 0 {
+		k.connect = connectTimeout(d.upstream.Patience)
+	}
 	if d.upstream.Address != "" {
 		k.silence, k.asked = timeout, silence(d.upstream)
 	}
@@ -55,6 +61,12 @@ func (k *keeper) wanted() string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.silence
+}
+
+func (k *keeper) wantedConnect() string {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.connect
 }
 
 // begin reports whether the observed value differs from the configured one and a rewrite is due.
@@ -118,6 +130,11 @@ func (mc *managedConfig) restoreSettings(ctx context.Context) error {
 	err = mc.conf.Edit(ctx, func(f *conf.File) error {
 		if err := f.Set("unix_socket_directory", mc.cfg.RunDir); err != nil {
 			return err
+		}
+		if connect := mc.keep.wantedConnect(); connect != "" {
+			if err := f.Set(connectParameter, cmp.Or(mc.parameters()[connectParameter], connect)); err != nil {
+				return err
+			}
 		}
 		return f.Set(silenceName, want)
 	})
