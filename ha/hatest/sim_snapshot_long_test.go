@@ -6,6 +6,7 @@
 package hatest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -44,9 +45,8 @@ func TestChosenMemberFailsBeforeItsPromotion(t *testing.T) {
 				}
 				l.Restart(current.name)
 				l.pass(time.Minute)
-				alarm, _ := l.Records().Member(other.name).Status.Warnings.Get(ha.AlarmStoreRecovery)
-				if l.Primary() != "" || !strings.Contains(alarm.Text, "--force "+string(current.name)) {
-					l.failf("primary %q and alarm %q, want no primary and the advice to repeat the choice", l.Primary(), alarm.Text)
+				if choices := l.forcedFailovers(); l.Primary() != "" || !slices.Contains(choices, current.name) {
+					l.failf("primary %q and forced failovers to %v, want no primary and the advice to repeat the choice", l.Primary(), choices)
 				}
 				for m := range rows {
 					l.has(m, rows[m], "before the second choice")

@@ -187,12 +187,7 @@ func TestRestoredHostsNeedAnOperator(t *testing.T) {
 							l.failf("the server of %s is stopped, want it running so that its rows can be compared", m.name)
 						}
 					}
-					var choices []ha.MemberID
-					for _, r := range ha.StatusOf(clusterName, l.Records()).Advice {
-						if o := r.Steps[0].Order; o != nil && o.Kind == ha.OrderFailover && o.Force {
-							choices = append(choices, o.To)
-						}
-					}
+					choices := l.forcedFailovers()
 					if l.Primary() != "" || len(choices) != 2 || !slices.Contains(choices, current.name) {
 						l.failf("primary %q and forced failovers to %v, want no primary and both choices", l.Primary(), choices)
 					}
@@ -317,4 +312,14 @@ func TestSnapshotsFromBeforeSynchronousReplication(t *testing.T) {
 	l.pass(time.Minute)
 	l.has(current, rows, "before the choice")
 	l.choose(current, rows)
+}
+
+// forcedFailovers returns the members to which the remedies offer a forced failover.
+func (l *snapshotLab) forcedFailovers() (choices []ha.MemberID) {
+	for _, r := range ha.StatusOf(clusterName, l.Records()).Advice {
+		if o := r.Steps[0].Order; o != nil && o.Kind == ha.OrderFailover && o.Force {
+			choices = append(choices, o.To)
+		}
+	}
+	return choices
 }

@@ -134,6 +134,7 @@ func TestRejectedLoginAtTheSourceIsLogged(t *testing.T) {
 	}
 	core, logs := observer.New(zap.WarnLevel)
 	c[1].cfg.Logger, c[1].cfg.Password = zap.New(core), "Other_1234"
+	c[1].cfg.Peers = nil // the source is in another cluster
 	e := c[1].newEngine()
 	for range 2 {
 		if peers, err := e.FindSource(t.Context(), []string{c[0].Upstream().Address}); err != nil || len(peers) > 0 {

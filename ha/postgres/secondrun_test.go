@@ -8,6 +8,7 @@ package postgres_test
 import (
 	"context"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,8 +48,10 @@ func TestSecondRunWithNewData(t *testing.T) {
 		}
 		return strings.Contains(err.Error(), why)
 	})
-	if !strings.Contains(err.Error(), "gausskit forget") {
-		t.Errorf("AwaitPrimary: %v; want the text \"gausskit forget\"", err)
+	status, err := admin.Status(ctx)
+	testkit.Must(t, err)
+	if !slices.ContainsFunc(status.Advice, func(r ha.Remedy) bool { return strings.Contains(r.Text, "gausskit forget c1") }) {
+		t.Errorf("the remedies are %+v, want one with gausskit forget", status.Advice)
 	}
 	testkit.Must(t, n.Close(ctx))
 	testkit.Must(t, admin.Forget(ctx, "c1"))

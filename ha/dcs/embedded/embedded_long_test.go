@@ -312,16 +312,20 @@ func TestFullStoreRecoversByItself(t *testing.T) {
 	c := startCluster(t, 1)
 	store := c.open(t, "m1", "")
 	var keys []string
-	for value := make([]byte, 1<<20); ; {
-		keys = append(keys, fmt.Sprint("ballast", len(keys)))
-		_, err := store.Commit(t.Context(), dcs.Txn{Then: []dcs.Op{{Key: keys[len(keys)-1], Value: value}}})
-		if err != nil && strings.Contains(err.Error(), "space") {
-			break
-		}
-		if len(keys) > 400 {
-			t.Fatalf("no quota after %d MiB: %v", len(keys), err)
-		}
+	isFull := func(ctx context.Context, key string, size int) bool {
+		_, err := store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: key, Value: make([]byte, size)}}})
+		return err != nil && strings.Contains(err.Error(), "space")
 	}
+	for full := false; !full && len(keys) < 270; {
+		keys = append(keys, fmt.Sprint("ballast", len(keys)))
+		full = isFull(t.Context(), keys[len(keys)-1], 1<<20)
+	}
+	c.retry(func(ctx context.Context) error { // etcd measures its file only once a second
+		if !isFull(ctx, keys[0], 1) {
+			return fmt.Errorf("the store accepts writes after %d MiB", len(keys))
+		}
+		return nil
+	})
 	for _, key := range keys {
 		c.retry(func(ctx context.Context) error {
 			_, err := store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: key, Delete: true}}})
