@@ -275,6 +275,11 @@ func (v *adviser) promoteByHand() {
 	}
 	running := slices.DeleteFunc(slices.Clone(v.c.Members), func(m Member) bool { return !m.Alive() })
 	slices.SortStableFunc(running, func(a, b Member) int { return b.position().compare(a.position()) })
+	wasChosen := func(m Member) bool { return v.c.Reign.Chosen && m.Name == v.c.Reign.Holder }
+	if slices.ContainsFunc(running, wasChosen) { // the records may no longer show its side
+		v.offerOn(v.failover(Order{Kind: OrderFailover, To: v.c.Reign.Holder, Force: true}))
+		running = slices.DeleteFunc(running, wasChosen)
+	}
 	var sides []bool // with two histories, the operator chooses between the best member of each
 	for i := range running {
 		side := v.c.contested() && v.c.forked(&running[i])

@@ -45,8 +45,8 @@ func TestChosenMemberFailsBeforeItsPromotion(t *testing.T) {
 				}
 				l.Restart(current.name)
 				l.pass(time.Minute)
-				if choices := l.forcedFailovers(); l.Primary() != "" || !slices.Contains(choices, current.name) {
-					l.failf("primary %q and forced failovers to %v, want no primary and the advice to repeat the choice", l.Primary(), choices)
+				if choices := l.forcedFailovers(); l.Primary() != "" || !slices.Contains(choices, current.name) || len(choices) < 2 {
+					l.failf("primary %q and forced failovers to %v, want no primary and both choices", l.Primary(), choices)
 				}
 				for m := range rows {
 					l.has(m, rows[m], "before the second choice")
