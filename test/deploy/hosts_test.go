@@ -109,11 +109,11 @@ type host struct {
 func need(t *testing.T) {
 	for _, program := range []string{"systemd-nspawn", "ssh", "ssh-keygen"} {
 		if _, err := exec.LookPath(program); err != nil {
-			longtest.Skip(t, program+" is not installed")
+			longtest.Missing(t, "%s", program)
 		}
 	}
 	if os.Getenv(isolated) == "" || !hasImage() {
-		longtest.Skip(t, "the hosts need root, and debootstrap for their image")
+		longtest.Missing(t, "the hosts need root, and debootstrap for their image")
 	}
 }
 

@@ -20,7 +20,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/fixture"
@@ -42,7 +41,7 @@ type lab struct {
 func newLab(t *testing.T, engine string, hosts int) *lab {
 	need(t)
 	if engine == "opengauss" && os.Getenv("GAUSSKIT_ARCHIVE") == "" {
-		longtest.Skip(t, "neither GAUSSHOME nor GAUSSKIT_ARCHIVE is set")
+		t.Skip("neither GAUSSHOME nor GAUSSKIT_ARCHIVE is set")
 	}
 	dir, err := os.MkdirTemp("/var/tmp", "gausskit-hosts-") // an overlay needs a real file system
 	testkit.Must(t, err)

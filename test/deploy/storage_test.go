@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/fixture"
 )
@@ -19,7 +18,7 @@ import (
 func (l *lab) addVolume() {
 	fixture.Programs(l, "losetup", "cc")
 	if !strings.Contains(l.local("tar", "-tf", os.Getenv("GAUSSKIT_ARCHIVE")), "lib/libclient.so") {
-		longtest.Skip(l, "the archive lacks the programs for shared storage")
+		l.Skip("the archive lacks the programs for shared storage")
 	}
 	l.local("truncate", "-s", "16G", l.path("volume"))
 	device := strings.TrimSpace(l.local("losetup", "--find", "--show", l.path("volume")))

@@ -94,7 +94,7 @@ var secondSiteProblems = []advice{ // read-only
 	{
 		causes:   []string{cause.SourceDiffers},
 		messages: []string{"the servers of orders hold a different database"},
-		do:       "Check the addresses in `standbyOf`. If that site has a new database after a restore or a major upgrade, " +
+		do: "Check the addresses in `standbyOf`. If that site has a new database after a restore or a major upgrade, " +
 			"run `gausskit sdr start -m disaster_standby`, which discards this site's data",
 	},
 	{
