@@ -61,7 +61,7 @@ func (r recovery) play(c *cluster) {
 		c.formatDisk(lost[1])
 	}
 	c.observe("")
-	c.Expect(on, exitNoStore, "gausskit store status", "status")
+	c.Expect(on, exitNoStore, `"gausskit store recover" on `+survivor.Name, "status")
 	c.Expect(on, exitRefused, "not confirmed", "store", "recover")
 	c.Expect(on, exitUsage, "not a complete etcd snapshot", "store", "recover", "--yes", "--from", survivor.File)
 
