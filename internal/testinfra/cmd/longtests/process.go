@@ -47,7 +47,7 @@ func (r *runner) runBatch(ctx context.Context, b batch) (next []batch) {
 	var unstarted []test
 	for _, t := range open {
 		result := transcript.Tests[t.name]
-		if result == nil || result.State != longtest.Running {
+		if result == nil || result.State != longtest.Running || ctx.Err() != nil { // an interrupted test has not failed
 			unstarted = append(unstarted, t)
 			continue
 		}
