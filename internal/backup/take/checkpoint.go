@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
-// checkpoint prepares the server for the tool of a repository.
+// checkpoint prepares a primary for a backup tool.
 //
 // pgBackRest refuses a primary whose control file has the timeline from before its promotion. In openGauss, a checkpoint
 // waits for the commits that no standby has confirmed. Inside gs_probackup, that wait would outlast the tool, and the

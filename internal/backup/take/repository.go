@@ -115,9 +115,6 @@ func To(ctx context.Context, a *backup.Archive, out io.Writer, full bool, note r
 		return strings.Fields(rows)
 	}
 	return supervise(ctx, m, local, out, func(ctx context.Context) (string, error) {
-		if err := checkpoint(ctx, m, out); err != nil {
-			return "", err
-		}
 		before := databases(ctx)
 		err := a.Setup.Tool().Backup(ctx, a.Name, full, note, out)
 		// The replay of a database's file copy can give wrong rows if the copy was made during the backup.

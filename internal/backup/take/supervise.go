@@ -34,6 +34,11 @@ func supervise(ctx context.Context, m *backup.Member, local backup.Server, out i
 	database := records.SystemID()
 	var stored string
 	err := track(m, local, func() (err error) {
+		if primary {
+			if err := checkpoint(running, m, out); err != nil {
+				return err
+			}
+		}
 		stored, err = take(running)
 		return err
 	})
