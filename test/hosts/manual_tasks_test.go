@@ -305,6 +305,7 @@ func (r *reader) failOver() {
 	primary := r.wholeAmong(r.Others(lost))
 	r.open("operate/failover.md")
 	r.values["anna"] = "root"
+	r.values["first primary"] = "restore by root" // restoreInPlace has begun this history
 	r.run(primary, "gausskit history")
 	r.Boot(lost)
 }
