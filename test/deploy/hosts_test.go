@@ -7,6 +7,7 @@ package deploy_test
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -19,6 +20,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/reuse"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -30,7 +32,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(isolated) != "" || os.Getuid() != 0 {
 		os.Exit(m.Run())
 	}
-	if err := buildImage(); err != nil {
+	if err := errors.Join(buildImage(), reuse.DownloadModules(context.Background())); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 	}
 	dir, err := os.MkdirTemp("", "gausskit-")

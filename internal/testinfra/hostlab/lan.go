@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/reuse"
 )
 
 // inside is the environment variable that marks a test as already running in its own network.
@@ -78,6 +79,9 @@ func again(t *testing.T) {
 	if os.Geteuid() != 0 {
 		longtest.Missing(t, "test hosts need root")
 	}
+	if err := reuse.DownloadModules(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	args := []string{"-test.run=^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$", longtest.Framed}
 	if end, ok := t.Deadline(); ok {
 		args = append(args, "-test.timeout="+time.Until(end).String())
@@ -105,8 +109,8 @@ func again(t *testing.T) {
 		longtest.Timed(t)
 	case result.NeedsNewer():
 		longtest.NeedsNewer(t, "needs a later version of PostgreSQL")
-	case result.State == longtest.Skipped:
-		t.Skip(strings.TrimSpace(result.Last))
+	case !result.Ran():
+		t.Skip(result.WhySkipped())
 	}
 }
 

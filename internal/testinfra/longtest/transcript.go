@@ -53,6 +53,19 @@ func (t *Test) IsTimed() bool { return t.contains(timedAttribute) }
 // NeedsNewer reports whether the test or a subtest has called NeedsNewer.
 func (t *Test) NeedsNewer() bool { return t.contains(newerAttribute) }
 
+// Ran reports whether the test has passed with a result: Go also passes a test whose subtests were all skipped.
+func (t *Test) Ran() bool {
+	return t.State == Passed && (len(t.subtests) == 0 || slices.ContainsFunc(t.subtests, (*Test).Ran))
+}
+
+// WhySkipped returns the last message of a test that has not run, or of its first subtest.
+func (t *Test) WhySkipped() string {
+	if t.State == Passed && len(t.subtests) > 0 {
+		return t.subtests[0].WhySkipped()
+	}
+	return strings.TrimSpace(t.Last)
+}
+
 func (t *Test) contains(attribute string) bool {
 	return slices.Contains(t.attributes, attribute) || slices.ContainsFunc(t.subtests, func(sub *Test) bool { return sub.contains(attribute) })
 }

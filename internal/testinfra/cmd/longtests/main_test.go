@@ -46,9 +46,9 @@ func TestRunReportsEachOutcome(t *testing.T) {
 	interrupt()
 	expect(interrupted, "-run=TestSeed", 1, "UNFINISHED a TestSeed", "\n0 passed, 1 failed, 0 skipped\n")
 
-	out := expect(ctx, "", 1, "ok   a TestPaused", "ok   a TestSeed", "ok   a TestNewer", "skip a TestAbsent", "no server",
+	out := expect(ctx, "", 1, "ok   a TestPaused", "ok   a TestSeed", "ok   a TestNewer", "skip a TestAbsent", "no server", "skip a TestAbsentParts", "no engine",
 		"FAIL a TestPanic", "panic: out of range", "FAIL a TestExit", "FAIL a TestOnce", "FAIL a TestParts", "FAIL broken build", "undefined: absent",
-		"UNFINISHED broken TestB", "\n5 passed, 6 failed, 1 skipped\n")
+		"UNFINISHED broken TestB", "\n5 passed, 6 failed, 2 skipped\n")
 	if _, later, _ := strings.Cut(out, "ok   a TestTimed"); later == "" || strings.Contains(later, " ok ") {
 		t.Errorf("TestTimed did not pass as the last test:\n%s", out)
 	}

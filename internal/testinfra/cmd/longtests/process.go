@@ -84,12 +84,12 @@ func (r *runner) judge(b batch, transcript *longtest.Transcript) []batch {
 	case result.NeedsNewer() && !b.newer && os.Getenv("PGBIN") != "":
 		b.newer = true
 		return []batch{b}
-	case named != nil && named.State == longtest.Passed:
+	case named != nil && named.Ran():
 		r.report.pass(t, took)
 	case t.required:
 		r.report.fail(t, took, append(result.Log, "longtests: this test is required, but it did not run"))
 	default:
-		r.report.skip(t, strings.TrimSpace(result.Last))
+		r.report.skip(t, result.WhySkipped())
 	}
 	return nil
 }

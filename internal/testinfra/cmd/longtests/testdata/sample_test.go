@@ -38,6 +38,10 @@ func TestParts(t *testing.T) {
 	t.Run("bad", func(t *testing.T) { t.Error("rows differ") })
 }
 
+func TestAbsentParts(t *testing.T) {
+	t.Run("first", func(t *testing.T) { t.Skip("no engine") })
+}
+
 func TestSeed(t *testing.T) {
 	os.Stdout.WriteString("--- FAIL: TestSeed (0.00s)\nno end of line")
 	if *seed != 7 {
