@@ -80,7 +80,7 @@ func TestAlarms(t *testing.T) {
 		}
 		all = slices.DeleteFunc(all, func(b batch) bool { return len(b.stages) == 0 })
 	}
-	sideBySide(t, all, func(b batch) string { return string(b.stages[0][0].alarm) }, func(t *testing.T, b batch) {
+	sideBySide(t, 3, all, func(b batch) string { return string(b.stages[0][0].alarm) }, func(t *testing.T, b batch) {
 		var events []event
 		for _, stage := range b.stages {
 			events = append(events, event{name: string(stage[0].alarm), play: func(c *cluster) { b.play(c, stage) }})

@@ -6,6 +6,7 @@
 package kinds
 
 import (
+	"cmp"
 	"flag"
 	"maps"
 	"slices"
@@ -21,7 +22,7 @@ import (
 var (
 	playFlag     = flag.String("play", "", "comma-separated events; default: all that apply to the kind")
 	programFlag  = flag.String("program", "", "gausskit binary to test; default: build this tree")
-	clustersFlag = flag.Int("clusters", 1, "number of clusters that run side by side")
+	clustersFlag = flag.Int("clusters", 0, "number of clusters that run side by side; default: 3, or 1 for the kinds of openGauss")
 	timeoutFlag  = flag.Duration("patience", 5*time.Minute, "timeout of every wait")
 	keepFlag     = flag.Bool("keep", false, "keep the logs and data of a failed cluster, instead of printing the logs")
 )
@@ -51,15 +52,15 @@ func TestKinds(t *testing.T) {
 	events := selectEvents(t, slices.Concat(procedures(), faults(), []event{{"restore", nil, (*cluster).restoreToATime}}))
 	for _, e := range []fixture.Engine{fixture.PostgreSQL, fixture.OpenGauss} {
 		t.Run(e.String(), func(t *testing.T) {
-			sideBySide(t, kinds(e), func(k kind) string { return k.name }, func(t *testing.T, k kind) { drill(t, e, k, events) })
+			sideBySide(t, fixture.ForEngine(e, 3, 1), kinds(e), func(k kind) string { return k.name }, func(t *testing.T, k kind) { drill(t, e, k, events) })
 		})
 	}
 }
 
-// sideBySide runs a subtest for each item, as many at a time as -clusters allows.
-func sideBySide[T any](t *testing.T, items []T, name func(T) string, run func(*testing.T, T)) {
+// sideBySide runs a subtest for each item, n at a time unless -clusters is set.
+func sideBySide[T any](t *testing.T, n int, items []T, name func(T) string, run func(*testing.T, T)) {
 	var group sync.WaitGroup
-	turns := make(chan struct{}, *clustersFlag)
+	turns := make(chan struct{}, cmp.Or(*clustersFlag, n))
 	for _, item := range items {
 		turns <- struct{}{}
 		group.Go(func() { // hostlab sets an environment variable, which rules out t.Parallel
