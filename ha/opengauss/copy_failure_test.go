@@ -17,7 +17,9 @@ import (
 func TestFailedCopyNamesItsCause(t *testing.T) {
 	c, ctx := realMembers(t, 2, nil), t.Context()
 	primary, standby := c[0], c[1]
-	noError(t, primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+	c.pair(t)
+	// In its next start, the standby may exit at the creation of the tablespace. That must not prevent a requested copy.
+	noError(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}), standby.engine.Stop(ctx, ha.StopFast))
 	fails := func(want string) {
 		t.Helper()
 		err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true})
@@ -37,10 +39,7 @@ func TestFailedCopyNamesItsCause(t *testing.T) {
 	noError(t, os.Remove(volume), os.Rename(volume+".away", volume))
 	noError(t, primary.execute(ctx, "DROP TABLESPACE cold"))
 
-	rules, err := os.ReadFile(primary.path("pg_hba.conf"))
-	noError(t, err)
-	reject := "host replication all 127.0.0.1/32 reject\n"
-	noError(t, os.WriteFile(primary.path("pg_hba.conf"), append([]byte(reject), rules...), 0o600))
-	noError(t, primary.execute(ctx, "SELECT pg_reload_conf()"))
-	fails("pg_hba.conf")
+	// A rule in pg_hba.conf cannot provoke the primary's refusal, because it trusts replication from its own address.
+	noError(t, os.WriteFile(primary.path("unreadable"), []byte("text"), 0))
+	fails(`could not open file "./unreadable": Permission denied`)
 }

@@ -114,9 +114,10 @@ func (rj *rejoiner) rejoinGroup(ctx context.Context, spec ha.RejoinSpec) error {
 func (rj *rejoiner) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	up := spec.Upstream
 	s, fits, err := rj.follower.tryFollow(ctx, up)
-	var broken *CommandError
+	var failed *CommandError
+	broken := errors.As(err, &failed) || errors.Is(err, errGone) // the server fails at its start, or later in the replay
 	switch {
-	case spec.Copy && errors.As(err, &broken) && rj.control.isKnownSystem(ctx):
+	case spec.Copy && broken && rj.control.isKnownSystem(ctx):
 		// The system identifiers cannot be compared now, but an earlier check found them equal.
 		return rj.copier.copy(ctx, spec, err)
 	case err != nil:

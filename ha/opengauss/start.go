@@ -366,6 +366,9 @@ func (in *instance) lost(err error) error {
 	if ferr != nil || srv.PID != 0 {
 		return ferr
 	}
+	if fatal := engine.LastFatal(in.collectedLog()); fatal != "" {
+		return uncertain(fmt.Errorf("%w: %s", errGone, fatal))
+	}
 	return uncertain(fmt.Errorf("%w: %w", errGone, err))
 }
 
