@@ -7,6 +7,9 @@ package opengauss_test
 
 import (
 	"fmt"
+	"os"
+	"os/user"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -49,9 +52,11 @@ func TestSubscriptionThatDoesNotWait(t *testing.T) {
 func (m *member) executeAsInitialUser(t *testing.T, statements ...string) {
 	t.Helper()
 	ctx := t.Context()
-	user, err := m.queryIn(ctx, "postgres", "SELECT rolname FROM pg_roles WHERE oid = 10")
+	data, err := os.Stat(m.cfg.DataDir)
 	noError(t, err)
-	conn, err := gausspgx.Connect(ctx, fmt.Sprintf("host=%s.run port=%d user=%s dbname=postgres password=Gauss_123", m.cfg.DataDir, m.cfg.Port+1, user[0][0]))
+	initial, err := user.LookupId(strconv.Itoa(ownerOf(data).UID)) // the engine's own account may be locked
+	noError(t, err)
+	conn, err := gausspgx.Connect(ctx, fmt.Sprintf("host=%s.run port=%d user=%s dbname=postgres password=Gauss_123", m.cfg.DataDir, m.cfg.Port+1, initial.Username))
 	noError(t, err)
 	defer conn.Close(ctx)
 	for _, statement := range statements {

@@ -212,7 +212,7 @@ func TestEmptyDiskArrivesFirst(t *testing.T) {
 	s.Start(standbys[0])
 	s.primary(nil, 0)
 	s.Start(primary)
-	s.AwaitStatus(s.admin, "the alarm", alarmSays(string(ha.AlarmDatabaseReplaced)))
+	s.awaitAlarm(ha.AlarmDatabaseReplaced, true)
 
 	s.Stop(syscall.SIGTERM, primary)
 	s.Stop(syscall.SIGTERM, standbys[0])

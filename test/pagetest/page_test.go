@@ -232,7 +232,7 @@ func TestProblemsAreShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.shows(".alarms", string(gone)+": its manager is not running")
-	b.shows(".alarms", "Start the manager of "+string(gone)) // the remedy
+	b.shows(".alarms", "Power on the host of "+string(gone)) // the remedy
 	if err := c.Admin.Pause(t.Context(), `<img src=x onerror="document.title='taken'">`); err != nil {
 		t.Fatal(err)
 	}
