@@ -6,6 +6,7 @@ package opengauss
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -54,6 +55,9 @@ func (mc *managedConfig) moveAudit(ctx context.Context, when auditMove) error {
 	place, err := mc.placeAudit(cmp.Or(s.Value, gsdata.DefaultAuditDir), when)
 	if err == nil && place != s.Value {
 		err = mc.conf.Edit(ctx, func(f *conf.File) error { return f.Set(auditParameter, place) })
+	}
+	if when == auditBeforeBuild && errors.Is(err, conf.ErrBuilding) {
+		return nil // the file is that of an interrupted build, and the start after the next one sets the parameter
 	}
 	if link := mc.dir.Path(gsdata.DefaultAuditDir); err == nil && isLink(link) { // a rewind would write through it
 		err = atomicfile.Remove(link)

@@ -88,3 +88,13 @@ func TestAuditTrailLeavesTheDataDirectory(t *testing.T) {
 		})
 	}
 }
+
+func TestAuditTrailDoesNotBlockARepeatedBuild(t *testing.T) {
+	dir := &gsdata.Dir{DataDir: t.TempDir(), RunDir: t.TempDir(), Log: zap.NewNop()}
+	testkit.Must(t, os.WriteFile(dir.Path(gsdata.ConfFile), nil, 0o600), os.WriteFile(dir.Path(gsdata.BuildMarker), nil, 0o600))
+	mc := &managedConfig{instance: &instance{dir: dir, conf: &gsconf.Files{Dir: dir}, log: dir.Log}}
+	mc.params.Store(&map[string]string{})
+	if err := mc.moveAudit(t.Context(), auditBeforeBuild); err != nil {
+		t.Errorf("moveAudit after an interrupted first copy = %v, want no error", err)
+	}
+}
