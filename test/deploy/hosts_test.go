@@ -62,7 +62,10 @@ func hasImage() bool {
 
 // buildImage installs the libraries that openGauss links. PostgreSQL is only in the cache of packages.
 func buildImage() error {
-	const script = `set -e; rm -rf "$1"; mkdir -p "$1"
+	const script = `set -e; mkdir -p "$1"
+exec 9>"$1.lock"; flock 9 # several test processes start together
+[ ! -e "$1/.complete" ] || exit 0
+rm -rf "$1"; mkdir "$1"
 debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,procps bookworm "$1" http://deb.debian.org/debian
 chroot "$1" sh -ec 'apt-get update
 	apt-get install -y --no-install-recommends --download-only postgresql pgbackrest
