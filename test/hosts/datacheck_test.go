@@ -26,6 +26,16 @@ func (l *lab) damagePage(h *host, file string) {
 	l.Must(err)
 }
 
+// awaitWritten waits until a standby has written the first page of a new relation, which would otherwise replace the
+// damage. A checkpoint on a standby of openGauss does not guarantee that.
+func (l *lab) awaitWritten(h *host, file string) {
+	l.Until("the first page of "+file+" on "+h.Name, func() bool {
+		l.onSocket(h, "CHECKPOINT")
+		pages := l.ReadFile(filepath.Join(h.Data, file))
+		return strings.Trim(pages[:min(len(pages), 8192)], "\x00") != ""
+	})
+}
+
 // TestOperationsCheckTheirResult follows docs/operate/verify.md: first a rewound member is damaged, and
 // then the primary from which a member is copied.
 func TestOperationsCheckTheirResult(t *testing.T) {
@@ -108,7 +118,7 @@ func (l *lab) failOverWithDamagedIndexes() {
 	l.Expect(old, 0, "passed", "verify", "--table", "items") // waits for the replay
 	standbys := l.Others(old)
 	for _, h := range standbys {
-		l.onSocket(h, "CHECKPOINT")
+		l.awaitWritten(h, file)
 		l.damagePage(h, file)
 	}
 	l.Expect(old, 7, "REINDEX INDEX public.items_n", "verify", "--quick")

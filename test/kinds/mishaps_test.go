@@ -104,7 +104,9 @@ func fillDisk(thresholds string, standby int) func(*cluster) func() {
 	return func(c *cluster) func() {
 		h := c.standbys()[standby]
 		c.configure("disk: "+thresholds, h)
-		c.MustRun(exec.Command("fallocate", "--length", "8GiB", h.Dir+"/ballast"))
+		var fs syscall.Statfs_t
+		c.Must(syscall.Statfs(h.Dir, &fs))
+		c.MustRun(exec.Command("fallocate", "--length", fmt.Sprint(fs.Bavail*uint64(fs.Bsize)-7<<30), h.Dir+"/ballast"))
 		return func() { c.Must(os.Remove(h.Dir + "/ballast")) }
 	}
 }
