@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -200,12 +201,10 @@ func (g *keysLab) crashWithLongRecovery() (old *host) {
 	g.query("CREATE DATABASE moved")
 	g.queryMoved(old, "CREATE TABLE kept AS SELECT generate_series(1, 1000) n")
 	g.query("CREATE TABLE wide (t text); ALTER TABLE wide ALTER t SET STORAGE EXTERNAL; CHECKPOINT")
-	g.query("INSERT INTO wide SELECT repeat('x', 1000000) FROM generate_series(1, 120)")
-	g.Until("the forecast of a failover without a restart", func() bool {
-		var s ha.ClusterStatus
-		out, _ := g.Gausskit(old, "status", "-o", "json")
-		g.Must(json.Unmarshal([]byte(out), &s))
-		return s.ExpectedOutage != nil && s.ExpectedOutage.ServerKilledSeconds > 0 && s.ExpectedOutage.ServerKilledSeconds < 1
+	g.Until("the forecast of a failover without a restart", func() bool { // a checkpoint can intervene
+		g.query("INSERT INTO wide SELECT repeat('x', 1000000) FROM generate_series(1, 120)")
+		outage := g.awaitReplay(old).ExpectedOutage
+		return outage != nil && outage.ServerKilledSeconds > 0 && outage.ServerKilledSeconds < 1
 	})
 	offset := len(g.ReadFile(old.Log))
 	g.SignalServer(syscall.SIGKILL, old)
@@ -215,6 +214,23 @@ func (g *keysLab) crashWithLongRecovery() (old *host) {
 		g.Errorf("want a failover without a restart:\n%s", log)
 	}
 	return old
+}
+
+// awaitReplay returns the first status in which all members report the primary's present WAL. A standby with a backlog
+// would favor a restart.
+func (g *keysLab) awaitReplay(primary *host) (s ha.ClusterStatus) {
+	var end ha.LSN
+	g.Must(end.UnmarshalText([]byte(g.query("SELECT pg_current_xlog_location()"))))
+	g.Until("the replay on all standbys", func() bool {
+		g.awaitFullRedundancy()
+		out, _ := g.Gausskit(primary, "status", "-o", "json")
+		s = ha.ClusterStatus{}
+		g.Must(json.Unmarshal([]byte(out), &s))
+		return !slices.ContainsFunc(s.Members, func(m ha.MemberReport) bool {
+			return m.Status.LSN < end || (m.Name != s.Primary && m.Status.Applied < end)
+		})
+	})
+	return s
 }
 
 func (g *keysLab) queryMoved(h *host, statement string) string {
