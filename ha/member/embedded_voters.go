@@ -31,22 +31,25 @@ func storeVoters(node control.Node, lasting bool, members []ha.MemberReport) (al
 		}
 	}
 	if lasting {
-		down = append(down, droppedWitnesses(node, members)...)
+		down = append(down, droppedVoters(node, members)...)
 	}
 	return all, down
 }
 
-// droppedWitnesses returns the peers that a recovery has left outside a store that needs their votes. A peer with a
-// database is omitted, because its own record shows that it is down.
-func droppedWitnesses(node control.Node, members []ha.MemberReport) (names []ha.MemberID) {
-	const enough = 3 // with fewer nodes, the store survives no loss of a host
-	if node.Epoch == 0 || len(node.Members) >= enough || len(members) == 0 {
+// droppedVoters returns the peers that have not regained their vote after a recovery, in a store that needs it. An absent
+// peer with a database is omitted, because its own record shows that it is down.
+func droppedVoters(node control.Node, members []ha.MemberReport) (names []ha.MemberID) {
+	const enough = 3 // with fewer voters, the store survives no loss of a host
+	voters := slices.DeleteFunc(slices.Clone(node.Members), func(m control.Member) bool { return m.Learner })
+	if node.Epoch == 0 || len(voters) >= enough || len(members) == 0 {
 		return nil
 	}
 	for _, peer := range node.Peers {
 		name := ha.MemberID(peer.Name)
-		inStore := slices.ContainsFunc(node.Members, func(m control.Member) bool { return m.Name == peer.Name })
-		if !inStore && !slices.ContainsFunc(members, func(m ha.MemberReport) bool { return m.Name == name }) {
+		i := slices.IndexFunc(node.Members, func(m control.Member) bool { return m.Name == peer.Name })
+		learns := i >= 0 && node.Members[i].Learner
+		absentWitness := i < 0 && !slices.ContainsFunc(members, func(m ha.MemberReport) bool { return m.Name == name })
+		if learns || absentWitness {
 			names = append(names, name)
 		}
 	}
@@ -59,8 +62,8 @@ func storeWarning(node control.Node, members []ha.MemberReport) string {
 		return ""
 	}
 	problems := slices.Clone(node.Warnings)
-	for _, name := range droppedWitnesses(node, members) {
-		problems = append(problems, fmt.Sprintf("store node %s has not rejoined since the store was recovered, although store.embedded.peers lists it", name))
+	for _, name := range droppedVoters(node, members) {
+		problems = append(problems, fmt.Sprintf("store node %s has not regained its vote since the store was recovered, although store.embedded.peers lists it", name))
 	}
 	return strings.Join(problems, "; ")
 }

@@ -43,18 +43,20 @@ func TestWitnessThatARecoveryHasDropped(t *testing.T) {
 		name    string
 		epoch   int64
 		inStore []string
+		learner string
 		members []ha.MemberReport
 		down    []ha.MemberID
 	}{
 		{name: "the survivor alone", epoch: 1, inStore: []string{"m1"}, members: pair, down: []ha.MemberID{"w"}},
 		{name: "both members", epoch: 1, inStore: []string{"m1", "m2"}, members: pair, down: []ha.MemberID{"w"}},
 		{name: "it has returned", epoch: 1, inStore: []string{"m1", "w"}, members: pair},
+		{name: "it does not vote yet", epoch: 1, inStore: []string{"m1", "m2", "w"}, learner: "w", members: pair, down: []ha.MemberID{"w"}},
 		{name: "it is being added", inStore: []string{"m1", "m2"}, members: pair},
 		{name: "the records are unknown", epoch: 1, inStore: []string{"m1"}},
 	} {
 		node := control.Node{Healthy: true, Epoch: c.epoch, Peers: []control.Peer{{Name: "m1"}, {Name: "m2"}, {Name: "w"}}}
 		for _, name := range c.inStore {
-			node.Members = append(node.Members, control.Member{Peer: control.Peer{Name: name}})
+			node.Members = append(node.Members, control.Member{Peer: control.Peer{Name: name}, Learner: name == c.learner})
 		}
 		_, down := storeVoters(node, true, c.members)
 		if text := storeWarning(node, c.members); !slices.Equal(down, c.down) || (text != "") != (c.down != nil) {
