@@ -172,7 +172,7 @@ func TestSiteThatCannotLeadIsRefused(t *testing.T) {
 		c.Eventually(setting, func() bool { return strings.TrimSpace(c.SQL(c.Members[0], "show "+name)) == value })
 	}
 	primary := w.p.Members[0]
-	space := filepath.Join(primary.Run, "space")
+	space := filepath.Join(filepath.Dir(primary.Run), "space") // the server refuses one below its socket directory
 	w.p.SQL(primary, "create tablespace outside location '"+space+"'")
 	testkit.Must(t, os.Chmod(space, 0o500)) // all hosts share the directory
 	refused("the directory of a tablespace of north: " + space)(sdr.Start(w.north, w.south))
