@@ -34,7 +34,7 @@ func TestListsOfInstancesKeepTheirPorts(t *testing.T) {
 
 func TestOnlyHiddenPortsAreReported(t *testing.T) {
 	peer := agent.Peer{Name: "m2", Address: "10.0.0.2", Ports: []int{5432, 5433, 7379}}
-	if err := describeHidden(peer, []error{nil, syscall.ECONNREFUSED, nil}); err != nil {
+	if err := describeHidden(peer, []error{nil, syscall.ECONNREFUSED, syscall.ECONNRESET}); err != nil {
 		t.Errorf("open and refusing ports = %v, want no problem", err)
 	}
 	err := describeHidden(peer, []error{syscall.EHOSTUNREACH, syscall.ECONNREFUSED, os.ErrDeadlineExceeded})

@@ -57,11 +57,17 @@ func (i *inspection) checkPeers(ctx context.Context) {
 	}
 }
 
+// isResponse reports whether the peer itself has ended a connection. It resets one that arrives while its checkPorts
+// holds the port.
+func isResponse(err error) bool {
+	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ECONNRESET)
+}
+
 func describeHidden(peer agent.Peer, errs []error) error {
 	var hidden []string
 	var cause error
 	for n, err := range errs {
-		if err != nil && !errors.Is(err, syscall.ECONNREFUSED) {
+		if err != nil && !isResponse(err) {
 			hidden, cause = append(hidden, strconv.Itoa(peer.Ports[n])), err
 		}
 	}
