@@ -21,6 +21,7 @@ const (
 	Server      Obstacle = "controls the server, its replication or other sessions"
 	Catalogs    Obstacle = "writes to the system catalogs"
 	Jobs        Obstacle = "starts jobs that change data later"
+	Replay      Obstacle = "has a hash index and segment tables, which stop the replay of 6.0.2"
 )
 
 // sourceDir stands for the suite's directory in a template.
@@ -54,6 +55,7 @@ var rules = []rule{ // read-only
 		`local_space_shrink|pg_free_remain_segment`)},
 	{Catalogs, regexp.MustCompile(`(?:update|delete\s+from|insert\s+into|truncate(?:\s+table)?)\s+(?:only\s+)?(?:pg_catalog\.|pg_|pgxc_)|allow_system_table_mods`)},
 	{Jobs, regexp.MustCompile(`pkg_service\.|dbe_task\.|job_submit|create\s+(?:definer\s*=\s*\S+\s+)?event\s+(?:if\s+not\s+exists\s+)?\S+\s+on\s+schedule`)},
+	{Replay, regexp.MustCompile(`(?s)\bsegment\s*=\s*on\b.*\busing\s+hash\b`)},
 }
 
 func obstacleOf(name, text string, scheduled, security bool) Obstacle {

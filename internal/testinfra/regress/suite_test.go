@@ -73,6 +73,7 @@ func TestOnlyFilesThatStayInTheDatabaseRun(t *testing.T) {
 		{"parameter", "ALTER SYSTEM SET port = 1;", regress.Server},
 		{"statistics", "UPDATE pg_class SET relpages = 0;", regress.Catalogs},
 		{"tick", "CREATE EVENT e ON SCHEDULE EVERY 1 SECOND DO SELECT 1;", regress.Jobs},
+		{"buckets", "CREATE TABLE t (n int) WITH (segment = on);\nCREATE INDEX i ON t USING hash (n);", regress.Replay},
 	} {
 		if got := suiteOf(t, "test: "+c.name, "sql/"+c.name+".sql", c.text)[0].Obstacle; got != c.want {
 			t.Errorf("the obstacle of %s with %q is %q, want %q", c.name, c.text, got, c.want)
