@@ -128,10 +128,10 @@ func (r *suiteRun) during(files []regress.File, event func()) {
 	r.dropUndumpable()
 }
 
-// dropUndumpable drops the tables with subpartitions and a key of several columns, for which gs_dump of 6.0.2 sends an invalid query.
+// dropUndumpable drops the tables with a range key of several columns, for which gs_dump of 6.0.2 sends an invalid query.
 func (r *suiteRun) dropUndumpable() {
 	const list = `SELECT string_agg(c.oid::regclass::text, ', ') FROM pg_class c JOIN pg_partition p ON p.parentid = c.oid
-		WHERE c.relkind = 'r' AND c.parttype = 's' AND p.parttype = 'r' AND array_length(p.partkey, 1) > 1`
+		WHERE c.relkind = 'r' AND p.parttype = 'r' AND p.partstrategy <> 'l' AND array_length(p.partkey, 1) > 1`
 	sql := r.SQL(r.awaitFullRedundancy())
 	tables, err := sql("regression", list)
 	r.Must(err)
