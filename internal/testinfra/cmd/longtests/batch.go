@@ -21,13 +21,10 @@ func (b batch) with(tests ...test) batch {
 	return b
 }
 
-// accepts reports whether a test can join the batch. A required test has a process of its own.
+// accepts reports whether a test can join the batch.
 func (b batch) accepts(t test) bool {
 	first := b.tests[0]
-	if first.required || t.required {
-		return false
-	}
-	return b.suite == t.suite && first.flags == t.flags && len(b.tests) < batchSize
+	return b.suite == t.suite && first.line == t.line && len(b.tests) < batchSize
 }
 
 // batches groups consecutive tests of a package.

@@ -34,6 +34,7 @@ type test struct {
 	name     string
 	subtest  string
 	flags    string
+	line     string // of the list that names it
 	long     bool // its file has the build tag
 	required bool // a list names it, so it fails if it is skipped
 }

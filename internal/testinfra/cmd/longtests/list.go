@@ -15,8 +15,10 @@ import (
 //	# a comment
 //	[part]
 //	directory TestName[/subtest] [flags for the test program]
+//	directory TestName,TestName
 //	directory *
 //
+// Each line has its own processes, so tests that share a slow set-up belong on one line.
 // If parts is not empty, only the tests of those parts are returned. Every line is checked in any case.
 func readList(file string, parts []string, all []test) ([]test, error) {
 	text, err := os.ReadFile(file)
@@ -39,6 +41,9 @@ func readList(file string, parts []string, all []test) ([]test, error) {
 			if len(named) == 0 {
 				return nil, fmt.Errorf("read %s: the line %q names no test", file, strings.TrimSpace(line))
 			}
+			for i := range named {
+				named[i].line = line
+			}
 			if selected {
 				tests = append(tests, named...)
 			}
@@ -52,20 +57,27 @@ func readList(file string, parts []string, all []test) ([]test, error) {
 	return tests, nil
 }
 
-// lookUp returns the tests that the words of one line name.
+// lookUp returns the tests that the words of one line name, or none if a name is unknown.
 func lookUp(words []string, all []test) (named []test) {
 	if len(words) < 2 {
 		return nil
 	}
-	name, subtest, _ := strings.Cut(words[1], "/")
-	for _, t := range all {
-		if t.dir != words[0] || (t.name != name && name != "*") {
-			continue
+	names, subtest, _ := strings.Cut(words[1], "/")
+	for name := range strings.SplitSeq(names, ",") {
+		found := false
+		for _, t := range all {
+			if t.dir != words[0] || (t.name != name && name != "*") {
+				continue
+			}
+			t.subtest = subtest
+			t.flags = strings.Join(words[2:], " ")
+			t.required = name != "*"
+			named = append(named, t)
+			found = true
 		}
-		t.subtest = subtest
-		t.flags = strings.Join(words[2:], " ")
-		t.required = name != "*"
-		named = append(named, t)
+		if !found {
+			return nil
+		}
 	}
 	return named
 }

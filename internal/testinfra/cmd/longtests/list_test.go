@@ -23,6 +23,8 @@ func TestListSelectsAndGroupsTests(t *testing.T) {
 	for _, c := range []struct{ list, parts, want string }{
 		{list, "", "[a TestY/sub -n 2][a TestX][b TestX b TestY]"},
 		{list, "two", "[b TestX b TestY]"},
+		{"a TestX,TestY\nb TestX\n", "", "[a TestX a TestY][b TestX]"},
+		{"a TestX,TestGone\n", "", `"a TestX,TestGone" names no test`},
 		{list, "three", `no part "three"; the parts are one, two`},
 		{list + "b TestGone\n", "one", `"b TestGone" names no test`},
 		{"a\n", "", `"a" names no test`},
