@@ -113,7 +113,7 @@ func apiOutage(d *database) {
 		_, err := routed.Primary().Exec(d.Context(), fmt.Sprint("INSERT INTO rows VALUES (", -rand.Int64(), ")"))
 		return err
 	})
-	d.expect(proxied, fmt.Sprint("INSERT INTO rows VALUES (", -rand.Int64(), ") ON CONFLICT DO NOTHING"), "")
+	d.expect(proxied, "INSERT INTO rows SELECT (-1 - random() * 1e18)::bigint", "") // each attempt has a new key
 	d.must(d.lab.ThawAPI(d.Context()))
 	d.expect(service, "SELECT pg_is_in_recovery()", "f")
 	d.awaitFailover(primary)
