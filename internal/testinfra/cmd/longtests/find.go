@@ -35,8 +35,8 @@ type test struct {
 	subtest  string
 	flags    string
 	line     string // of the list that names it
-	long     bool // its file has the build tag
-	required bool // a list names it, so it fails if it is skipped
+	long     bool   // its file has the build tag
+	required bool   // a list names it, so it fails if it is skipped
 }
 
 // fullName returns the name of the test or of its subtest, as the test program prints it.
