@@ -341,7 +341,11 @@ func whyExited(output, collected string) string {
 	if fatal := engine.LastFatal(collected); fatal != "" {
 		return fatal
 	}
-	return whyFailed(output)
+	line := whyFailed(output)
+	if strings.Contains(line, "WARNING:") {
+		return "its log has no error, only a warning, which may be unrelated: " + line
+	}
+	return line
 }
 
 // errGone means that the server exited during a wait.

@@ -14,6 +14,8 @@ func TestFailedStartQuotesTheCollectorsLog(t *testing.T) {
 	)
 	for _, c := range []struct{ output, collected, want string }{
 		{warning, panicked + session, "PANIC: could not locate a valid checkpoint record"},
+		{warning, session, "its log has no error, only a warning, which may be unrelated: " + whyFailed(warning)},
+		{warning + early, "", whyFailed(early)},
 		{early, "", whyFailed(early)},
 		{early, session, whyFailed(early)},
 	} {
