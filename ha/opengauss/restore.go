@@ -45,6 +45,8 @@ func (iz *initializer) recoverBackup(ctx context.Context) error {
 	// An included file can still name the source's data_directory. A DCF node would start as a follower, which ignores the target.
 	args := []string{"-D", iz.cfg.DataDir, "-c", "data_directory=" + iz.cfg.DataDir, "-c", "hba_file=" + iz.dir.RunPath(rules),
 		"-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0", "-c", "enable_dcf=off"}
+	// A hot standby exits if the WAL has a higher max_locks_per_transaction than its own.
+	args = append(args, "-c", "hot_standby=off")
 	// The server stays up for some seconds after the replay, in which subscriptions and jobs would change the data.
 	for _, workers := range []string{"max_logical_replication_workers", "job_queue_processes"} {
 		if conf.Known(workers).Has(iz.programs.current().Release) {
