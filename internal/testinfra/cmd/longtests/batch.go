@@ -21,6 +21,8 @@ func (b batch) with(tests ...test) batch {
 	return b
 }
 
+func (b batch) serial() string { return b.tests[0].serial }
+
 // accepts reports whether a test can join the batch.
 func (b batch) accepts(t test) bool {
 	first := b.tests[0]

@@ -35,6 +35,7 @@ type test struct {
 	subtest  string
 	flags    string
 	line     string // of the list that names it
+	serial   string // its part of the list, if that runs one process at a time
 	long     bool   // its file has the build tag
 	required bool   // a list names it, so it fails if it is skipped
 }

@@ -14,11 +14,13 @@ import (
 //
 //	# a comment
 //	[part]
+//	[part] serial
 //	directory TestName[/subtest] [flags for the test program]
 //	directory TestName,TestName
 //	directory *
 //
 // Each line has its own processes, so tests that share a slow set-up belong on one line.
+// A serial part runs one process at a time, beside those of other parts.
 // If parts is not empty, only the tests of those parts are returned. Every line is checked in any case.
 func readList(file string, parts []string, all []test) ([]test, error) {
 	text, err := os.ReadFile(file)
@@ -28,6 +30,7 @@ func readList(file string, parts []string, all []test) ([]test, error) {
 	var tests []test
 	var known []string
 	selected := len(parts) == 0
+	serial := ""
 	for line := range strings.Lines(string(text)) {
 		words := strings.Fields(line)
 		switch {
@@ -36,6 +39,10 @@ func readList(file string, parts []string, all []test) ([]test, error) {
 			part := strings.Trim(words[0], "[]")
 			known = append(known, part)
 			selected = len(parts) == 0 || slices.Contains(parts, part)
+			serial = ""
+			if slices.Contains(words, "serial") {
+				serial = part
+			}
 		default:
 			named := lookUp(words, all)
 			if len(named) == 0 {
@@ -43,6 +50,7 @@ func readList(file string, parts []string, all []test) ([]test, error) {
 			}
 			for i := range named {
 				named[i].line = line
+				named[i].serial = serial
 			}
 			if selected {
 				tests = append(tests, named...)

@@ -45,6 +45,24 @@ func TestListSelectsAndGroupsTests(t *testing.T) {
 	}
 }
 
+func TestSerialPartRunsOneProcessAtATime(t *testing.T) {
+	a := &suite{dir: "a"}
+	file := filepath.Join(t.TempDir(), "list")
+	testkit.Must(t, os.WriteFile(file, []byte("[large] serial\na TestX\na TestY\n[small]\na TestZ\n"), 0o644))
+	tests, err := readList(file, nil, []test{{suite: a, name: "TestX"}, {suite: a, name: "TestY"}, {suite: a, name: "TestZ"}})
+	testkit.Must(t, err)
+	queue := batches(tests)
+	if got := firstReady(queue, []string{""}); got != 0 {
+		t.Errorf("firstReady beside an ordinary batch = %d, want 0", got)
+	}
+	if got := firstReady(queue, []string{"", "large"}); got != 2 {
+		t.Errorf("firstReady beside a batch of the serial part = %d, want 2", got)
+	}
+	if got := firstReady(queue[:2], []string{"large"}); got != -1 {
+		t.Errorf("firstReady with only the serial part left = %d, want -1", got)
+	}
+}
+
 func TestListsOfTheRepositoryNameExistingTests(t *testing.T) {
 	const root = "../../../.."
 	all, err := findTests(root)

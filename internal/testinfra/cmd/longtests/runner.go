@@ -3,7 +3,10 @@
 
 package main
 
-import "context"
+import (
+	"context"
+	"slices"
+)
 
 // runner decides when each batch runs.
 type runner struct {
@@ -15,27 +18,38 @@ type runner struct {
 
 // runAll runs the batches side by side, and then the tests of time bounds one at a time.
 func (r *runner) runAll(ctx context.Context, queue []batch) {
-	done := make(chan []batch)
+	type result struct {
+		serial string
+		next   []batch
+	}
+	done := make(chan result)
 	var postponed []batch
-	running := 0
-	for running > 0 || (len(queue) > 0 && ctx.Err() == nil) {
-		if len(queue) > 0 && running < r.workers && ctx.Err() == nil {
-			b := queue[0]
-			queue = queue[1:]
-			running++
-			go func() { done <- r.runBatch(ctx, b) }()
+	var running []string // the serial part of each running batch, or ""
+	for len(running) > 0 || (len(queue) > 0 && ctx.Err() == nil) {
+		if i := firstReady(queue, running); i >= 0 && len(running) < r.workers && ctx.Err() == nil {
+			b := queue[i]
+			queue = slices.Delete(queue, i, i+1)
+			running = append(running, b.serial())
+			go func() { done <- result{b.serial(), r.runBatch(ctx, b)} }()
 			continue
 		}
-		for _, next := range <-done {
+		ended := <-done
+		for _, next := range ended.next {
 			if next.alone {
 				postponed = append(postponed, next)
 			} else {
 				queue = append([]batch{next}, queue...)
 			}
 		}
-		running--
+		i := slices.Index(running, ended.serial)
+		running = slices.Delete(running, i, i+1)
 	}
 	for len(postponed) > 0 && ctx.Err() == nil {
 		postponed = append(r.runBatch(ctx, postponed[0]), postponed[1:]...)
 	}
+}
+
+// firstReady returns the index of the first batch that can run beside the batches of the running parts, or -1.
+func firstReady(queue []batch, running []string) int {
+	return slices.IndexFunc(queue, func(b batch) bool { return b.serial() == "" || !slices.Contains(running, b.serial()) })
 }
