@@ -83,6 +83,14 @@ func (rd *round) observedSince(since Instant, holds bool) Instant {
 // decideAgain requests another decision immediately, because this one has enabled the next step.
 func (rd *round) decideAgain() { rd.wake = min(rd.wake, rd.now+1) }
 
+// reviewState requests another decision if this one has entered its state, whose triggers it has not checked yet.
+// Otherwise it has checked them, and another decision would only repeat this one.
+func (rd *round) reviewState() {
+	if rd.since == rd.now {
+		rd.decideAgain()
+	}
+}
+
 // idle reports whether a lane can take an action.
 func (rd *round) idle(l Lane) bool { return rd.flights[l].ID == 0 }
 

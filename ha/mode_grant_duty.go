@@ -65,7 +65,7 @@ func (d *decider) createDatabase() {
 func (d grantArbiter) dutyStandby() {
 	o, lead := &d.in.View.Obs, d.lock.leader()
 	if d.server.otherDatabase() {
-		d.decideAgain() // the data was replaced while a primary exists; the next decision handles it
+		d.reviewState() // a trigger handles data that was replaced while a primary exists
 		return
 	}
 	d.job.advance()

@@ -213,7 +213,7 @@ func (d groupArbiter) dutyGroupStarting() {
 func (d groupArbiter) dutyNode() {
 	o := &d.in.View.Obs
 	if d.server.otherDatabase() {
-		d.decideAgain()
+		d.reviewState()
 		return
 	}
 	d.job.advance()

@@ -277,7 +277,7 @@ func (d storageArbiter) dutyStorageStarting() {
 // the primary that the database has chosen, and helps maintain the storage's member list.
 func (d storageArbiter) dutySharing() {
 	if d.server.otherDatabase() {
-		d.decideAgain()
+		d.reviewState()
 		return
 	}
 	d.job.advance()
