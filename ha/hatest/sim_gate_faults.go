@@ -100,7 +100,7 @@ func doRestore(c *Cluster, args []string) error {
 func (c *Cluster) emptyData(name ha.MemberID) {
 	m := c.member(name)
 	hasCopy := func(other *member) bool {
-		mayLead := !c.opt.Group || other.electable()
+		mayLead := !c.opt.Group || (other.electable() && m.roleOf(other) == ha.GroupFollower) // a node may not know that it has left
 		return other != m && mayLead && other.hasOwnData() && other.db.systemID == m.db.systemID
 	}
 	if !m.hasOwnData() || !slices.ContainsFunc(c.members, hasCopy) {

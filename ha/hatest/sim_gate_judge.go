@@ -17,6 +17,8 @@ import (
 type dataJudge struct {
 	tampered bool // a disk has lost WAL, or a server was started by hand
 	lostWAL  [maxMembers]bool
+	// unnoticedRow is the last row that each server wrote in a start by hand that its engine cannot detect, or 0.
+	unnoticedRow [maxMembers]int32
 	// unusual is true after anything else that can justify a hold: damage, a lost store, or an operator's use of force.
 	unusual bool
 	// unproven is true once a term has begun while acknowledged rows may have been on one member only, and promised
@@ -158,6 +160,29 @@ func (j *judge) startedByHand(m *member) {
 	j.data.tampered = true
 	unnoticed := m.openedAfter() == 0
 	j.c.writer.eachAbsent(m.db, func(row *rowState) { row.lost, row.skippedByHand = row.lost || unnoticed, true })
+	if unnoticed {
+		j.data.unnoticedRow[m.i] = m.db.lastRow()
+	}
+}
+
+// excuseUnnoticedStart extends the exemption of startedByHand to the rows that the cluster has acknowledged since, if
+// a new primary has that start's WAL.
+func (j *judge) excuseUnnoticedStart(m *member) {
+	own := j.data.unnoticedRow[m.i]
+	j.data.unnoticedRow[m.i] = 0
+	if own != 0 && m.db.lastRow() == own {
+		j.c.writer.eachAbsent(m.db, func(row *rowState) { row.lost, row.skippedByHand = true, true })
+	}
+}
+
+// lastRow returns the newest row in the WAL, or 0.
+func (db *database) lastRow() int32 {
+	for _, r := range slices.Backward(db.log) {
+		if r.row != 0 {
+			return r.row
+		}
+	}
+	return 0
 }
 
 // resumes is called before a stopped server continues its timeline as the primary.

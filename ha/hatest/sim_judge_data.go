@@ -15,6 +15,7 @@ import (
 // rows, but only up to the lag limit.
 func (j *judge) durable(m *member) {
 	c := j.c
+	j.excuseUnnoticedStart(m)
 	lost, promised := c.writer.missing(m.db)
 	if lost > 0 {
 		c.tell("%d acknowledged rows are lost", lost)

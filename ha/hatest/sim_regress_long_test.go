@@ -194,6 +194,9 @@ func brokenSeeds() []brokenSeed {
 		{86128763603736, hatest.ThemeOf(86128763603736), "a founder that had stopped an unobservable server waited for a copy of a database that did not exist"},
 		{141239209201004, hatest.ThemeOf(141239209201004), "a re-election counted as the verdict on a failover that the history had lost"},
 		{141239209218503, hatest.ThemeOf(141239209218503), "a standby's shutdown with the cluster still hung ten minutes after the start"},
+		{10299, hatest.ThemeOf(10299), "a standby with another database decided in a busy loop until it had read the records"},
+		{16467, hatest.ThemeOf(16467), "the checker excused an undetected start by hand only for the rows from before it"},
+		{2359, hatest.ThemeElectedData, "the simulator emptied the last node of a group, because a removed node had data"},
 	}
 }
 
