@@ -85,8 +85,8 @@ func (in *instance) loginConfig(host string, port int, user string) (*pgconn.Con
 	return &cfg.Config, nil
 }
 
-// logins lists the ways to log in to one server, in order of preference. The one that last
-// succeeded is tried first.
+// logins lists the ways to log in to one server, in order of preference. A way that the server
+// has refused is tried last from then on. One that was unreachable, as while the server starts, keeps its place.
 type logins struct {
 	ways   []*pgconn.Config
 	right  atomic.Int32
@@ -132,6 +132,7 @@ func (in *instance) ownLogins() (*logins, error) {
 func (l *logins) connect(ctx context.Context, open func(context.Context, *pgconn.Config) (*pgconn.PgConn, error)) (*pgconn.PgConn, error) {
 	var why error
 	first := int(l.right.Load())
+	preferred := first
 	for i := range l.ways {
 		n := (first + i) % len(l.ways)
 		cfg := l.ways[n].Copy()
@@ -143,11 +144,14 @@ func (l *logins) connect(ctx context.Context, open func(context.Context, *pgconn
 			l.choose(Secret(cfg.Password))
 		}
 		if err == nil {
-			l.right.Store(int32(n))
+			l.right.Store(int32(preferred))
 			return conn, nil
 		}
 		var dial *net.OpError
 		refused := refusesUser(err)
+		if refused && n == preferred {
+			preferred = (n + 1) % len(l.ways)
+		}
 		if why == nil || refused {
 			why = err
 		}
