@@ -37,7 +37,7 @@ func TestSecuredExpiry(t *testing.T) {
 	info := n.Path("backup/orders/backup/" + before.Name + "/backup.info")
 	n.WriteFile(info, ageBackups(n.ReadFile(info)), 0o640)
 	n.enter(n.Hosts[0], "find /mnt/backup/orders/archive -name '*.zst' -exec touch -d 2018-01-01 {} +") // a backup is no older than its WAL
-	n.addKeys("backupRepository: {retention: 7d}") // the primary then reads the repository again
+	n.addKeys("backupRepository: {retention: 7d}")                                                      // the primary then reads the repository again
 	n.Signal(syscall.SIGHUP, n.Hosts...)
 	n.Until("a new backup and the expiry", func() bool { return n.awaitBackups(2).Backups[0].Label == needed })
 	n.enter(n.Hosts[0], "timeout 60 sh -c 'while [ -e "+oldestWAL+" ]; do sleep 1; done'")
