@@ -39,7 +39,11 @@ func (o fileOptions) open(t *testing.T, c *dss.Client, path string) (files [2]*d
 		files[i].SetRawGaps(o.raw)
 		files[i].SetAlignedWrites(o.aligned)
 	}
-	return files, func() { check(t, errors.Join(files[0].Close(), files[1].Close(), c.Remove(t.Context(), path))) }
+	return files, func() {
+		// A real server frees the space of removed files only every five seconds, but truncates at once.
+		check(t, files[0].Truncate(t.Context(), 0))
+		check(t, errors.Join(files[0].Close(), files[1].Close(), c.Remove(t.Context(), path)))
+	}
 }
 
 // fileOp is a write, or an allocation when data is nil.
