@@ -131,11 +131,28 @@ func (w *durabilityWatch) run(ctx context.Context) {
 	}
 }
 
+// followSaved accepts a lower durability that an operator has set, and the node has saved. Otherwise, if the store
+// fails before the next check, its recovery would seem to have caused the change.
+func (w *durabilityWatch) followSaved(ctx context.Context) {
+	inFile := w.file.read(ctx)
+	former := cmp.Or(inFile, w.last)
+	name, saved := readSavedRecords(ctx, w.file.records)
+	lowered := former.Settings != 0 && saved.SettingsRev > former.Settings && saved.Settings.Durability.K < former.K
+	if !lowered || former.isLostIn(name, &saved) {
+		return
+	}
+	w.last = durabilityOf(name, &saved)
+	if inFile.K != 0 {
+		_ = atomicfile.Remove(w.file.path) // the next check tries again
+	}
+}
+
 // check compares the cluster's durability with the file, or else with the last one seen, which it updates.
 // It reports whether there is no alarm.
 func (w *durabilityWatch) check(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, durabilityInterval)
 	defer cancel()
+	w.followSaved(ctx)
 	inFile := w.file.read(ctx)
 	now, err := loadCluster(ctx, w.store, w.cluster)
 	if err != nil || now.Identity.SystemID == "" || now.SettingsRev == 0 {

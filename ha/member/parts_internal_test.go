@@ -4,7 +4,9 @@
 package member
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -18,6 +20,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/host/wait"
@@ -118,6 +121,37 @@ func TestDurabilityWatchKeepsTheAlarmUntilTheFileIsDeleted(t *testing.T) {
 	}
 	w.check(t.Context())
 	node.wantAlarm(t, alarmDurabilityLowered, "")
+}
+
+func TestDurabilityWatchFollowsOnlyAnOperatorWithoutTheStore(t *testing.T) {
+	former := formerDurability{Cluster: "orders", K: 2, Settings: 10}
+	for _, tc := range []struct {
+		name, cluster      string
+		settings, recovery dcs.Revision
+		want               int
+	}{
+		{"changed by an operator", "orders", 11, 0, 1},
+		{"restored from a snapshot", "orders", 9, 0, 2},
+		{"refilled by a recovery", "orders", 11, 12, 2},
+		{"created under another name", "sales", 11, 0, 2},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			dir := t.TempDir()
+			file := durabilityFile{path: filepath.Join(dir, "former"), records: filepath.Join(dir, "records"), log: zap.NewNop()}
+			file.write(former)
+			records := ha.Cluster{Settings: ha.Settings{Durability: ha.Durability{K: 1}}, SettingsRev: tc.settings, RecoveryRev: tc.recovery}
+			text, err := json.Marshal(map[string]any{"cluster": tc.cluster, "records": records})
+			if err != nil {
+				t.Fatal(err)
+			}
+			overwrite(t, file.records, string(text))
+			w := durabilityWatch{cluster: "orders", file: file, store: memory.New(), node: new(fakeNode), last: former}
+			w.check(t.Context())
+			if got := cmp.Or(file.read(t.Context()), w.last).K; got != tc.want {
+				t.Errorf("remembered durability.k = %d, want %d", got, tc.want)
+			}
+		})
+	}
 }
 
 // untouchedServer is a returnable engine whose methods must not be called.
