@@ -24,7 +24,7 @@ func inOpenGaussDir(t *testing.T) string {
 	if _, err := user.Lookup("omm"); err != nil && os.Getuid() == 0 {
 		t.Skipf("needs the user omm when run as root: %v", err)
 	}
-	dir := t.TempDir()
+	dir := testkit.ShortDir(t)
 	t.Chdir(dir)
 	return dir
 }

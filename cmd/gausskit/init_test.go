@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // withoutStore runs a command that needs no store.
@@ -31,7 +32,7 @@ func TestInitWritesAValidMemberFile(t *testing.T) {
 	if _, err := user.Lookup("postgres"); err != nil && os.Getuid() == 0 {
 		t.Skipf("needs the user postgres when run as root: %v", err)
 	}
-	dir := t.TempDir()
+	dir := testkit.ShortDir(t)
 	t.Chdir(dir)
 	const create, members = "init --data-dir lib/data --cluster Web-Shop -c ", " m1=127.0.0.1,m2=127.0.0.2 m3=127.0.0.3"
 	withoutStore(t, "init -c m1.yaml", exitUsage, "--cluster")
@@ -95,7 +96,7 @@ func TestInitWithTLS(t *testing.T) {
 	if _, err := user.Lookup("postgres"); err != nil && os.Getuid() == 0 {
 		t.Skipf("needs the user postgres when run as root: %v", err)
 	}
-	t.Chdir(t.TempDir())
+	t.Chdir(testkit.ShortDir(t))
 	const create = "init --data-dir lib/data --cluster orders m1=127.0.0.1 m2=127.0.0.2 m3=127.0.0.3 -c "
 	withoutStore(t, create+"m2.yaml --name m2 --tls", exitError, "run gausskit init on 127.0.0.1 first")
 	withoutStore(t, create+"m1.yaml --tls", exitDone, "cluster-ca.crt")

@@ -25,7 +25,7 @@ func inPostgresDir(t *testing.T) {
 	if _, err := user.Lookup("postgres"); err != nil && os.Getuid() == 0 {
 		t.Skipf("needs the user postgres when run as root: %v", err)
 	}
-	t.Chdir(t.TempDir())
+	t.Chdir(testkit.ShortDir(t))
 }
 
 // checkWitness gives a witness one secret of the member m1.yaml, writes its file with a command, and checks that they form one store.
