@@ -41,14 +41,19 @@ func (c *Cluster) forkFrom(saved *Cluster) Fork {
 	return f
 }
 
-// conflictAlarm names the two sides of a contested fork, and the command that keeps each.
+// onForkedSide reports which side of a contested fork a member is on. Both sides can have had the same
+// primary, so with lineages only the member's own comparison counts.
+func (c *Cluster) onForkedSide(m *Member) bool {
+	return m.Status.Forked || (c.Recovery.Fork.Lineage == "" && c.forked(m))
+}
+
+// conflictAlarm names the two sides of a contested fork.
 func (c *Cluster) conflictAlarm() string {
-	f := &c.Recovery.Fork
 	var forked, others []*Member
 	for i := range c.Members {
 		switch m := &c.Members[i]; {
 		case !c.reported(m) || !c.hasDatabase(m):
-		case m.Status.Forked, f.Lineage == "" && c.forked(m):
+		case c.onForkedSide(m):
 			forked = append(forked, m)
 		default:
 			others = append(others, m)

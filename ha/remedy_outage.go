@@ -282,7 +282,7 @@ func (v *adviser) promoteByHand() {
 	}
 	var sides []bool // with two histories, the operator chooses between the best member of each
 	for i := range running {
-		side := v.c.contested() && v.c.forked(&running[i])
+		side := v.c.contested() && v.c.onForkedSide(&running[i])
 		t, request := v.failover(Order{Kind: OrderFailover, To: running[i].Name, Force: true})
 		if request.Action != "" && !slices.Contains(sides, side) {
 			v.offerOn(t, request)
