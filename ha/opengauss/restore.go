@@ -57,6 +57,9 @@ func (iz *initializer) recoverBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := iz.procs.RemoveLockFiles(); err != nil { // the server of an interrupted restore was killed
+		return err
+	}
 	if err := iz.restore.Recover(ctx, server, plan); err != nil {
 		return err
 	}

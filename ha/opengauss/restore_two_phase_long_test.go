@@ -47,7 +47,10 @@ func TestRealRestoreStopsBeforeTwoPhaseCommits(t *testing.T) {
 		t.Run(moment.Name, func(t *testing.T) {
 			cfg := config("m-1", filepath.Join(testDir(t), fmt.Sprint("r", i)), freePort(t), nil)
 			cfg.Parameters = map[string]string{"max_prepared_transactions": "5"}
-			cfg.Restore = ha.Restore{Run: []string{"/bin/cp", "-a", backup + "/.", "."}, WALCommand: "cp " + archive + "/%f %p", Time: moment.Time}
+			// The server of an interrupted restore leaves its lock file, whose process ID may be in use.
+			const fetch = `cp -a "$0/." .; sleep 10 </dev/null >/dev/null 2>&1 & printf '%d\n%s\n' $! "$PWD" >"$1"`
+			lock := fmt.Sprintf("%s.run/.s.PGSQL.%d.lock", cfg.DataDir, cfg.Port)
+			cfg.Restore = ha.Restore{Run: []string{"/bin/sh", "-ec", fetch, backup, lock}, WALCommand: "cp " + archive + "/%f %p", Time: moment.Time}
 			m := newMember(t, cfg)
 			noError(t, m.engine.Init(ctx))
 			noError(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))

@@ -86,6 +86,9 @@ func (iz *initializer) recoverBackup(ctx context.Context) error {
 	if err := iz.dir.Write(pgdata.RecoverySignal, ""); err != nil {
 		return err
 	}
+	if err := iz.procs.removeLockFiles(); err != nil { // the server of an interrupted restore was killed
+		return err
+	}
 	args := append(iz.programs.serverArgs("-c", "listen_addresses=", "-c", "hot_standby=off", "-c", "recovery_target_action=promote",
 		"-c", "recovery_min_apply_delay=0", "-c", "max_logical_replication_workers=0"), iz.managed.limitArgs(ctx, ha.StartStandby)...)
 	args = append(args, "-c", "max_worker_processes=0") // the workers of extensions must not act for the source

@@ -43,6 +43,8 @@ func TestInitRestoresABackup(t *testing.T) {
 	eventually(ctx, t, func() bool { return len(source.waiting(t)) == 0 })
 	const systemID = "SELECT system_identifier::text FROM pg_control_system()"
 	sourceID := source.ask(ctx, t, systemID)
+	sourcePid, err := source.pid()
+	testkit.Must(t, err)
 
 	for i, c := range []struct {
 		restore ha.Restore
@@ -59,7 +61,9 @@ func TestInitRestoresABackup(t *testing.T) {
 	} {
 		m := newMember(t, base, ha.MemberID(fmt.Sprint("r", i)))
 		m.cfg.Restore, m.cfg.Env = c.restore, map[string]postgres.Secret{"WAL_DIR": postgres.Secret(a.dir)}
-		m.cfg.Restore.Run = []string{"/bin/sh", "-ec", "cp -a " + backup + "/. .; " + c.then}
+		// The server of an interrupted restore leaves its lock file, whose process ID may be in use.
+		lock := fmt.Sprintf(`printf '%d\n%s\n1700000000\n5432\n' >%[2]s.run/.s.PGSQL.%d.lock; `, sourcePid, m.cfg.DataDir, m.cfg.Port)
+		m.cfg.Restore.Run = []string{"/bin/sh", "-ec", lock + "cp -a " + backup + "/. .; " + c.then}
 		a.use(m, true)
 		err := m.engine.Init(ctx)
 		if c.failure != "" {
