@@ -13,7 +13,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 )
 
 var errTaken = errors.New("the port is taken")
@@ -45,7 +44,7 @@ func take(port int, beside []int) error {
 		release, err := reserve(port + above)
 		if err == nil {
 			undo = append(undo, release)
-			err = listen(port + above)
+			err = probe(port + above)
 		}
 		if err != nil {
 			for _, release := range undo {
@@ -55,13 +54,4 @@ func take(port int, beside []int) error {
 		}
 	}
 	return nil
-}
-
-// listen fails if a program that does not use this package is listening on the port.
-func listen(port int) error {
-	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-	if err != nil {
-		return err
-	}
-	return l.Close()
 }

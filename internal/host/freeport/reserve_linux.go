@@ -23,3 +23,21 @@ func reserve(port int) (release func(), err error) {
 	}
 	return release, nil
 }
+
+// probe fails if a program that does not use this package is listening on the port. It binds without
+// listening, because a child process that is being started keeps the socket open until its exec. With
+// SO_REUSEADDR, only a listening socket would block the server.
+func probe(port int) error {
+	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return fmt.Errorf("cannot create a socket: %w", err)
+	}
+	defer syscall.Close(fd)
+	if err := syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1); err != nil {
+		return fmt.Errorf("cannot set SO_REUSEADDR: %w", err)
+	}
+	if err := syscall.Bind(fd, &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}); err != nil {
+		return fmt.Errorf("cannot bind port %d: %w", port, err)
+	}
+	return nil
+}
