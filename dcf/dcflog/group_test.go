@@ -6,8 +6,6 @@ package dcflog_test
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"net/netip"
 	"path/filepath"
 	"slices"
@@ -17,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/dcf/dcflog"
+	"github.com/gausskit/gausskit/internal/host/freeport"
 )
 
 // patience is the timeout for operations that take seconds with the real library.
@@ -83,20 +82,16 @@ func (m *machine) awaitNotice(t testing.TB, notice string) {
 	m.await(t, notice, func(m *machine) bool { return slices.Contains(m.notices, notice) })
 }
 
-// addresses finds free ports below the ephemeral port range.
+// addresses reserves ports, so that no other test takes one while its node is down.
 func addresses(t testing.TB, n int) []netip.AddrPort {
 	t.Helper()
+	ports, err := freeport.Take(n)
+	if err != nil {
+		t.Fatal(err)
+	}
 	var list []netip.AddrPort
-	for tries := 0; len(list) < n; tries++ {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 28000+rand.IntN(4000)))
-		if err != nil {
-			if tries > 1000 {
-				t.Fatal(err)
-			}
-			continue
-		}
-		defer l.Close()
-		list = append(list, l.Addr().(*net.TCPAddr).AddrPort())
+	for _, port := range ports {
+		list = append(list, netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(port)))
 	}
 	return list
 }
