@@ -83,17 +83,22 @@ type ballotAnswer struct {
 
 // campaign runs an election to make this node the leader. If force is true, it skips the pre-vote.
 func (c *consensus) campaign(force bool) bool {
+	var pre ballot
 	if !force {
 		c.mu.Lock()
 		c.mu.role = dcf.RolePreCandidate
 		c.mu.leader = 0
-		b := c.ballot(c.mu.term+1, true, false)
+		pre = c.ballot(c.mu.term+1, true, false)
 		c.mu.Unlock()
-		if !c.poll(b) {
+		if !c.poll(pre) {
 			return false
 		}
 	}
 	c.mu.Lock()
+	if !force && c.mu.term >= pre.Term { // another node has begun that term meanwhile, and may have won
+		c.mu.Unlock()
+		return false
+	}
 	c.mu.term++
 	if c.mu.jump {
 		c.mu.term += minorityStep - 1
