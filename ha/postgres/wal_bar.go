@@ -70,10 +70,11 @@ func (cu *custodian) barArchive(ctx context.Context, up ha.Upstream, args []stri
 }
 
 // barInterrupted bars the segments that a running standby has not replayed completely, after its stream has ended.
-// It does not wait for the archive; recheckBar compares them.
+// It does not wait for the archive; recheckBar compares them. It replaces an earlier bar if WAL has arrived since.
 func (cu *custodian) barInterrupted(ctx context.Context) error {
-	_, barred := cu.gate.Barred()
-	if command, _ := cu.conf.RestoreCommand(); command == "" || barred {
+	until, barred := cu.gate.Barred()
+	barsAll := barred && until == 0
+	if command, _ := cu.conf.RestoreCommand(); command == "" || barsAll {
 		return nil
 	}
 	o, err := cu.observe(ctx)
@@ -89,7 +90,7 @@ func (cu *custodian) barInterrupted(ctx context.Context) error {
 	}
 	local := pgdata.LogIn(dir, dir.Timeline())
 	last, err := local.LastHeader(ctx, o.LSN)
-	if err != nil || last.Start == 0 {
+	if err != nil || last.Start <= until {
 		return err
 	}
 	var names []string

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -75,6 +76,22 @@ func TestRunningStandbyDoesNotRestoreTheOtherSide(t *testing.T) {
 	standby.observeFor(ctx, t, 6*time.Second) // the server asks the archive every five seconds
 	testkit.Must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 	standby.wantAnswer(ctx, t, lostAndNew, "25 0")
+}
+
+// TestInterruptionExtendsAnEarlierBar covers a standby whose stream ended before the bar of its start was lifted.
+func TestInterruptionExtendsAnEarlierBar(t *testing.T) {
+	ctx, primary, standby, _ := forkedArchive(t)
+	segment := primary.ask(ctx, t, "SELECT pg_walfile_name('"+standby.observe(ctx, t).LSN.String()+"')")
+	bar := filepath.Join(standby.cfg.DataDir, "pgsql_tmp.barred-segments")
+	standby.replaceEngine()
+	testkit.Must(t, os.WriteFile(bar, []byte("000000010000000000000001\n0/100028"), 0o644))
+	_, err := standby.engine.Claim(ctx)
+	testkit.Must(t, err)
+	testkit.Await(t, 20*time.Second, "a bar of "+segment, func() bool {
+		standby.observe(ctx, t)
+		text, _ := os.ReadFile(bar) // a missing file bars nothing
+		return strings.Contains(string(text), segment)
+	})
 }
 
 // restoreOnlyByServer makes the manager's own requests to the archive fail, until the file managerMayRestore exists.
