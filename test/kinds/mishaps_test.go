@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -54,6 +55,9 @@ func serverBatches() []batch {
 func failArchiving(c *cluster) func() {
 	h := c.primary()
 	c.configure(archiveKeys(c), h)
+	c.Until("the new manager's pending restart", func() bool { // an earlier request would go to the former manager
+		return slices.ContainsFunc(c.status().Members, func(m ha.MemberReport) bool { return m.Status.PendingRestart })
+	})
 	c.run(h, "restart", h.Name, "--primary", "--yes")
 	c.awaitCommit()
 	c.query(h, "SELECT pg_switch_wal()")
