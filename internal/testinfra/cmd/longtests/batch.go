@@ -3,6 +3,8 @@
 
 package main
 
+import "regexp"
+
 // batchSize is large enough to outweigh the set-up of a test program, and small enough to keep all
 // workers busy until the end.
 const batchSize = 8
@@ -29,14 +31,20 @@ func (b batch) accepts(t test) bool {
 	return b.suite == t.suite && first.line == t.line && len(b.tests) < batchSize
 }
 
-// batches groups consecutive tests of a package.
-func batches(tests []test) (all []batch) {
+// batches groups consecutive tests of a package. The tests that match first precede all others, each in its own
+// batch: a test of many minutes that starts late leaves the other workers idle.
+func batches(tests []test, first *regexp.Regexp) []batch {
+	var early, all []batch
 	for _, t := range tests {
+		if first.MatchString(t.String()) {
+			early = append(early, batch{suite: t.suite, tests: []test{t}})
+			continue
+		}
 		if len(all) == 0 || !all[len(all)-1].accepts(t) {
 			all = append(all, batch{suite: t.suite})
 		}
 		last := &all[len(all)-1]
 		last.tests = append(last.tests, t)
 	}
-	return all
+	return append(early, all...)
 }

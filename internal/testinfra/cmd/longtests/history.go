@@ -22,7 +22,7 @@ type result struct {
 }
 
 const (
-	historyHeading = "# The latest run of each long test, written by \"make shard\": outcome, time, time of the last pass, cost, test.\n"
+	historyHeading = "# The latest run of each long test, written by \"make shard\" or \"make check\": outcome, time, time of the last pass, cost, test.\n"
 	minuteLayout   = "2006-01-02T15:04Z"
 	never          = "never"
 )

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -33,7 +34,7 @@ func TestListSelectsAndGroupsTests(t *testing.T) {
 		testkit.Must(t, os.WriteFile(file, []byte(c.list), 0o644))
 		tests, err := readList(file, strings.Fields(c.parts), all)
 		got := ""
-		for _, b := range batches(tests) {
+		for _, b := range batches(tests, regexp.MustCompile("^$")) {
 			got += fmt.Sprint(b.tests)
 		}
 		if err != nil {
@@ -51,7 +52,7 @@ func TestSerialPartRunsOneProcessAtATime(t *testing.T) {
 	testkit.Must(t, os.WriteFile(file, []byte("[large] serial\na TestX\na TestY\n[small]\na TestZ\n"), 0o644))
 	tests, err := readList(file, nil, []test{{suite: a, name: "TestX"}, {suite: a, name: "TestY"}, {suite: a, name: "TestZ"}})
 	testkit.Must(t, err)
-	queue := batches(tests)
+	queue := batches(tests, regexp.MustCompile("^$"))
 	if got := firstReady(queue, []string{""}); got != 0 {
 		t.Errorf("firstReady beside an ordinary batch = %d, want 0", got)
 	}
@@ -71,5 +72,17 @@ func TestListsOfTheRepositoryNameExistingTests(t *testing.T) {
 		if tests, err := readList(filepath.Join(root, ".ci", file), nil, all); len(tests) == 0 {
 			t.Errorf("readList(%s) has no tests: %v", file, err)
 		}
+	}
+}
+
+func TestChosenTestsStartFirstAndAlone(t *testing.T) {
+	a, b := &suite{dir: "a"}, &suite{dir: "b"}
+	tests := []test{{suite: a, name: "A"}, {suite: b, name: "B"}, {suite: b, name: "Slow"}, {suite: b, name: "Slower"}, {suite: b, name: "C"}}
+	var got [][]test
+	for _, b := range batches(tests, regexp.MustCompile("^b Slow")) {
+		got = append(got, b.tests)
+	}
+	if want := "[[b Slow] [b Slower] [a A] [b B b C]]"; fmt.Sprint(got) != want {
+		t.Errorf("batches = %v, want %s", got, want)
 	}
 }

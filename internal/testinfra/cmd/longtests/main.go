@@ -14,6 +14,7 @@
 // With -passed, a second run continues with the tests that have not passed.
 //
 // With -shard, it runs about 15 minutes of the tests that need the tag, and records them in the file -history.
+// With -record, a run of all tests does that too.
 //
 // The exit status is 1 if a test failed or did not finish, and 2 if the run could not begin.
 package main
@@ -50,6 +51,8 @@ func main() {
 
 type options struct {
 	run, skip      regexp.Regexp
+	first          regexp.Regexp
+	record         bool
 	list, parts    string
 	passed, logs   string
 	shard, history string
@@ -63,6 +66,8 @@ func parseOptions(args []string) (*options, error) {
 	flags := flag.NewFlagSet("longtests", flag.ContinueOnError)
 	flags.TextVar(&o.run, "run", regexp.MustCompile(""), "run the tests that match this `regexp`; it is applied to texts such as \"ha/postgres TestStart\"")
 	flags.TextVar(&o.skip, "skip", regexp.MustCompile("^$"), "omit the tests that match this `regexp`")
+	flags.TextVar(&o.first, "first", regexp.MustCompile("^$"), "start the tests that match this `regexp` first, each in its own process")
+	flags.BoolVar(&o.record, "record", false, "record the results in the history of the shards")
 	flags.StringVar(&o.list, "list", "", "run only the tests in this `file`")
 	flags.StringVar(&o.parts, "parts", "", "run only these `parts` of the list, separated by spaces")
 	flags.StringVar(&o.passed, "passed", os.DevNull, "omit the tests in this `file`, and add those that pass")
@@ -119,7 +124,30 @@ func run(ctx context.Context, root string, args []string, out io.Writer) (int, e
 	if err != nil {
 		return 2, err
 	}
+	if o.record {
+		if _, err := updateHistory(root, o.history, rep); err != nil {
+			return 2, err
+		}
+	}
 	return exitStatus(ctx, rep)
+}
+
+// updateHistory adds the results of a run to the history in a file, and returns that history.
+func updateHistory(root, file string, rep *report) (history, error) {
+	h, err := readHistory(file)
+	if err != nil {
+		return nil, err
+	}
+	all, err := findTests(root)
+	if err != nil {
+		return nil, err
+	}
+	h.add(rep, time.Now())
+	return h, h.write(file, onlyLong(all))
+}
+
+func onlyLong(tests []test) []test {
+	return slices.DeleteFunc(tests, func(t test) bool { return !t.long })
 }
 
 func exitStatus(ctx context.Context, rep *report) (int, error) {
@@ -131,7 +159,7 @@ func exitStatus(ctx context.Context, rep *report) (int, error) {
 
 // runShard runs one shard of the long tests, and then shows all of them.
 func runShard(ctx context.Context, root string, o *options, tests []test, out io.Writer) (int, error) {
-	tests = slices.DeleteFunc(tests, func(t test) bool { return !t.long })
+	tests = onlyLong(tests)
 	h, err := readHistory(o.history)
 	if err != nil {
 		return 2, err
@@ -147,8 +175,8 @@ func runShard(ctx context.Context, root string, o *options, tests []test, out io
 	if err != nil {
 		return 2, err
 	}
-	h.add(rep, time.Now())
-	if err := h.write(o.history, tests); err != nil {
+	h, err = updateHistory(root, o.history, rep)
+	if err != nil {
 		return 2, err
 	}
 	if err := printShards(out, shards(tests, h)); err != nil {
@@ -171,7 +199,7 @@ func runTests(ctx context.Context, root string, o *options, tests []test, out io
 
 	r := runner{options: o, root: root, scratch: scratch, report: rep}
 	built := r.build(ctx, tests)
-	r.runAll(ctx, batches(built))
+	r.runAll(ctx, batches(built, &o.first))
 	return rep, nil
 }
 

@@ -55,6 +55,11 @@ func TestRunReportsEachOutcome(t *testing.T) {
 	expect(ctx, "-run=TestSeed|TestOnce", 0, "1 to run, 1 have passed before", "\n1 passed, 0 failed, 0 skipped\n")
 
 	expect(ctx, "-shard=list", 0, "SHARD")
+	testkit.Must(t, os.WriteFile(root+"/a/long_test.go", []byte("//go:build long\n\npackage sample\nimport \"testing\"\nfunc TestLong(*testing.T) {}"), 0o644))
+	expect(ctx, "-run=TestLong -record -history="+root+"/history", 0, "ok   a TestLong")
+	if h, err := readHistory(root + "/history"); err != nil || h["a TestLong"].outcome != passed {
+		t.Errorf("the history after -record = %v, %v; want a pass of TestLong", h, err)
+	}
 
 	list := "-list=" + root + "/list "
 	expect(ctx, list+"-parts=good", 0, "ok   a TestParts/good")
