@@ -25,12 +25,31 @@ func (w work) untilCommits(promote func(context.Context, func(plan.Advance)) err
 		}
 		watch, cancel := context.WithTimeoutCause(ctx, confirmTime, fmt.Errorf("timed out after %v; check its standbys, and resume the task", confirmTime))
 		defer cancel()
-		for st := range w.admin.Watch(watch) {
-			if !awaitsStandbys(&st) {
-				return nil
-			}
+		if !awaitCommits(w.admin.Watch(watch), time.After(settleTime)) {
+			return fmt.Errorf("hasite: %s was promoted, but too few standbys stream to confirm a commit: %w", w.cluster, context.Cause(watch))
 		}
-		return fmt.Errorf("hasite: %s was promoted, but too few standbys stream to confirm a commit: %w", w.cluster, context.Cause(watch))
+		return nil
+	}
+}
+
+// awaitCommits reads the statuses of a promoted site until it no longer waits for standbys, and returns false if they end first.
+// The primary reports that it is writable, and how many standbys it needs, only after the promotion has ended. A site
+// without a writable primary is therefore waited for until settled fires, and then left to the step's postcondition.
+func awaitCommits(statuses <-chan ha.ClusterStatus, settled <-chan time.Time) bool {
+	var st ha.ClusterStatus
+	for {
+		select {
+		case next, open := <-statuses:
+			if !open {
+				return false
+			}
+			st = next
+		case <-settled:
+			settled = nil
+		}
+		if (st.Writable || settled == nil) && !awaitsStandbys(&st) {
+			return true
+		}
 	}
 }
 
@@ -77,5 +96,7 @@ func confirmers(st *ha.ClusterStatus) (n int) {
 
 func canConfirm(st *ha.ClusterStatus, m *ha.MemberReport) bool {
 	eligible := m.Name != st.Primary && !m.Status.Tags.NeverSync && !m.Status.Tags.Cascade
-	return eligible && m.Alive && m.Status.State == ha.StateStandby
+	// A standby is still electing until it has seen the new primary.
+	follows := m.Status.State == ha.StateStandby || m.Status.State == ha.StateElecting
+	return eligible && m.Alive && follows
 }
