@@ -7,7 +7,6 @@ package drill
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"regexp"
 	"strings"
@@ -96,12 +95,19 @@ func (p pair) survivePowerLoss(h *host) {
 	p.powerOn(h)
 }
 
-// awaitHistory waits until the last power-off in the history is that of a host.
+// awaitHistory waits until the last power-off in the history is that of a host that has not returned. Other
+// paragraphs can follow it, such as one about WAL that an earlier failover discarded.
 func (p pair) awaitHistory(h *host) {
 	p.Helper()
-	last := regexp.MustCompile(fmt.Sprintf(`%s (had|found) the host of %s (powered )?off\.\s*$`, p.peerOf(h).Name, h.Name))
+	powerOff := regexp.MustCompile(`(?m)(\S+) (?:had|found) the host of (\S+) (?:powered )?off\.(.*)$`)
 	p.Await("the power-off in the history", func() error {
-		if out, _ := fixture.Result(p.commandOn(p.peerOf(h), "history")); !last.MatchString(out) {
+		out, _ := fixture.Result(p.commandOn(p.peerOf(h), "history"))
+		all := powerOff.FindAllStringSubmatch(out, -1)
+		if len(all) == 0 {
+			return errors.New(out)
+		}
+		last := all[len(all)-1]
+		if by, host, returned := last[1], last[2], last[3]; by != p.peerOf(h).Name || host != h.Name || returned != "" {
 			return errors.New(out)
 		}
 		return nil
