@@ -124,7 +124,8 @@ FROM pg_class c LEFT JOIN LATERAL (SELECT t.oid, relam, relpages, indisvalid FRO
 WHERE ` + condition + ` AND t.indisvalid IS NOT FALSE AND (c.relpersistence = 'p' OR NOT pg_is_in_recovery())`
 }
 
-const gaussLookupQuery = `SELECT oid::regclass, relpersistence = 'u', pg_relation_size(oid), relfilenode, 'unknown', false, true, relpages, 0, 0, false
+const gaussLookupQuery = `SELECT oid::regclass, relpersistence = 'u', pg_relation_size(oid), relfilenode,
+  CASE WHEN lower(array_to_string(reloptions, ',')) LIKE '%orientation=column%' THEN '` + methodColumns + `' ELSE 'unknown' END, false, true, relpages, 0, 0, false
 FROM pg_class WHERE oid = $1 AND (relpersistence = 'p' OR NOT pg_is_in_recovery())`
 
 // lookup returns nil if the relation does not exist, or is unlogged and the server is a standby.

@@ -207,6 +207,9 @@ func (s *session) attempt(ctx context.Context, e entry, check func(*relation) er
 			return f
 		}
 		if err == nil {
+			err = s.checkColumnFiles(ctx, r)
+		}
+		if err == nil {
 			err = check(r)
 		}
 		failure = err
