@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/opengauss/internal/archive"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/colsync"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
@@ -153,6 +154,7 @@ type monitorState struct {
 	replies    replies
 	recovery   recoveryMeter
 	warmer     warmer
+	columns    colsync.Syncer
 	other      otherManager
 	known      atomic.Int64 // PID of the server whose database is recorded as matching an upstream's; see knowSystem
 }

@@ -37,6 +37,7 @@ func (mo *monitor) observeNow(ctx context.Context) (o ha.Observation, err error)
 func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 	defer mo.restore.Report(&o, mo.managed.parameters())
 	defer mo.warmer.observe(mo.peers, &o)
+	defer mo.columns.Observe(mo.dir, &o, mo.inBackground)
 	state, derr := mo.dir.State()
 	o.Data = state
 	o.Admits = mo.managed.admits()

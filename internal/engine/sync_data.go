@@ -22,7 +22,7 @@ import (
 // openGauss never syncs its data directory at startup, and PostgreSQL only after an unclean shutdown. An incremental build
 // syncs only the WAL (file_ops.cpp: close_target_file), and gs_probackup no directory (restore.cpp: sync_restored_files).
 func SyncData(ctx context.Context, dataDir string, owner atomicfile.Owner) error {
-	return privilege.As(owner, func() error { return walkData(ctx, dataDir, syncEntry) })
+	return privilege.As(owner, func() error { return walkData(ctx, dataDir, SyncEntry) })
 }
 
 // walkData calls visit for the files and directories of a database, and for the parents of its top directories. It skips what
@@ -69,7 +69,8 @@ func dataRoots(dataDir string) ([]string, error) {
 	return roots, nil
 }
 
-func syncEntry(path string) error {
+// SyncEntry makes one file or directory durable.
+func SyncEntry(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err

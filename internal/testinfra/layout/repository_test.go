@@ -106,6 +106,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/opengauss/internal/archive", May: []string{"ha", internal, zap}},
 		{Package: "ha/opengauss/internal/gsdata", May: []string{"ha", internal, zap}},
 		{Package: "ha/opengauss/internal/gsproc", May: []string{"ha/opengauss/internal/gsdata", internal, zap}},
+		{Package: "ha/opengauss/internal/colsync", May: []string{"ha", "ha/opengauss/internal/gsdata", internal, zap}},
 		{Package: "ha/opengauss/internal/gsconf", May: []string{"ha/opengauss/conf", "ha/opengauss/release", "ha/opengauss/internal/gsdata", internal}},
 		{Package: "ha/opengauss", May: []string{"ha", "ha/opengauss/internal/...", "ha/internal/outage", "dss", "dss/volume", "replconn", "dcf", "dms", "ha/opengauss/release", "ha/opengauss/conf",
 			"ha/opengauss/gausspgx", internal, pgx, zap}},
