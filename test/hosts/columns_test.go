@@ -58,5 +58,32 @@ WHERE parentid = 'untidy.near_columnparts'::regclass AND relname = 'high'`) + "_
 	l.AwaitOutput(primary, 7, "data-damaged", "status", "--check")
 	l.Expect(primary, 0, "done", "reinit", standby.Name, "--yes")
 	l.AwaitOutput(primary, 0, "", "status", "--check")
-	l.Expect(primary, 0, "passed", "verify", "--quick")
+	l.alterColumnTables(primary)
+	l.Expect(primary, 0, "passed", "verify")
+}
+
+// alterColumnTables replaces and removes column files, which must not look like damage.
+func (l *lab) alterColumnTables(primary *host) {
+	const partitions = "PARTITION BY RANGE (n) (PARTITION low VALUES LESS THAN (500), PARTITION high VALUES LESS THAN (MAXVALUE))"
+	for i, change := range []string{
+		"ALTER TABLE @ DROP COLUMN body",
+		"ALTER TABLE @ ADD COLUMN extra float DEFAULT random()",
+		"ALTER TABLE @ ALTER COLUMN body TYPE varchar(40)",
+		"ALTER TABLE @ SET TABLESPACE near",
+		"TRUNCATE @",
+		"DELETE FROM @ WHERE n > 100",
+		"BEGIN; INSERT INTO @ SELECT * FROM @; ROLLBACK",
+		"VACUUM FULL @",
+	} {
+		for j, layout := range []string{"", partitions} {
+			table := fmt.Sprintf("altered_%d_%d", i, j)
+			l.onSocket(primary, fmt.Sprintf(`CREATE TABLE %[1]s (n int, body text, same int, absent int) WITH (orientation = column) %[2]s;
+INSERT INTO %[1]s SELECT n, md5(n::text), 1, NULL FROM generate_series(1, 1000) n`, table, layout))
+			statement := strings.ReplaceAll(change, "@", table)
+			if layout != "" {
+				statement = strings.Replace(statement, "SET TABLESPACE", "MOVE PARTITION low TABLESPACE", 1)
+			}
+			l.onSocket(primary, statement)
+		}
+	}
 }
