@@ -55,10 +55,10 @@ func (l *lab) startPooledMembers(keys string) {
 	l.startMembers("settings:\n", keys+"settings:\n")
 }
 
-// startPooler starts the pair with the number n.
-func (l *lab) startPooler(n int) *pooler {
+// startPooler starts the pair with the number n. For oldNew, see startBouncer.
+func (l *lab) startPooler(n int, oldNew ...string) *pooler {
 	p := &pooler{lab: l, port: fmt.Sprint(6432 + n), upstream: fmt.Sprint(5010 + n)}
-	p.startBouncer()
+	p.startBouncer(oldNew...)
 	p.startProxy()
 	return p
 }
@@ -152,6 +152,13 @@ func (p *pooler) begin() (commit func() error) {
 	}
 }
 
+// visit leaves a database of the entry "*" with a server connection and no client. PgBouncer stops listing it during a pause.
+func (p *pooler) visit(database string) {
+	cfg := p.config()
+	cfg.Database = database
+	p.lab.number(cfg, "SELECT 1")
+}
+
 // pgBouncerPrepares reports whether PgBouncer supports prepared statements by default, as it does from 1.24 on.
 func (l *lab) pgBouncerPrepares() bool {
 	return !regexp.MustCompile(`^PgBouncer 1\.(1\d|2[0-3])\.`).MatchString(l.MustRun(exec.Command(*pgBouncerProgram, "--version")))
@@ -165,7 +172,8 @@ func TestPgBouncerRecipe(t *testing.T) {
 
 func (l *lab) followPgBouncerRecipe() {
 	l.startPooledMembers("drainTimeout: 6s\n")
-	faulty, sound := l.startPooler(0), l.startPooler(1)
+	faulty := l.startPooler(0, "[pgbouncer]\n", "* = host=127.0.0.1 port=5010 dbname=orders\n[pgbouncer]\n")
+	sound := l.startPooler(1)
 	affected, bystander := faulty.startWriter(), sound.startWriter()
 	verify := func(after string, spared ...*fixture.Writer) {
 		affected.Verify(after)
@@ -249,6 +257,7 @@ func (p *pooler) writeDuring(interruptsLogin bool, fault func()) {
 func (l *lab) changeWithLongTransaction(p *pooler) {
 	l.replicating(l.Hosts...)
 	primary, spared, ended := l.awaitFullRedundancy(), p.begin(), p.begin()
+	p.visit("seldom")
 	l.Expect(primary, 3, "postponed", "switchover", "--yes", "--postpone") // while clients are held
 	l.Expect(primary, 3, "postponed", "restart", primary.Name, "--primary", "--yes", "--postpone")
 	l.Must(spared())

@@ -64,6 +64,7 @@ func (g *Group) resumeAll() {
 	g.each(g.poolers, "resume", func(p *pooler) error {
 		defer p.console.close()
 		p.adopted = nil
+		p.relisted = false
 		return p.resume()
 	})
 }

@@ -25,24 +25,27 @@ type pooler struct {
 	proxy   *net.TCPAddr
 
 	settings row
+	listed   []string // the result of SHOW DATABASES
 	ours     []string // the databases that connect through the proxy
 	refilled []string // those of them that have a min_pool_size of their own
 	stopped  []string // the databases that are paused
 	upgraded bool     // the cluster has a new major version, which PgBouncer has not seen
 	paused   []string // those that this process may have paused
 	adopted  []string // those that have been resumed in case an earlier process left them paused
+	relisted bool     // relist has succeeded
 }
 
 // refresh reads the settings and the list of databases.
 func (p *pooler) refresh() error {
 	p.ours, p.stopped = nil, nil
-	p.refilled = nil
+	p.listed, p.refilled = nil, nil
 	if err := p.readSettings(); err != nil {
 		return err
 	}
 	rows, err := p.console.show("DATABASES")
 	reaches := map[string]bool{}
 	for _, r := range rows {
+		p.listed = append(p.listed, r["name"])
 		if r["paused"] == "1" {
 			p.stopped = append(p.stopped, r["name"])
 		}
@@ -145,20 +148,28 @@ func (p *pooler) pause(ctx context.Context) error {
 // resume resumes the databases that this process has paused. It also resumes each of the proxy's databases when it
 // first sees it, because an earlier process may have been killed during a change.
 func (p *pooler) resume() error {
+	if !p.relisted {
+		if err := p.relist(); err != nil {
+			return err
+		}
+	}
 	if err := p.refresh(); err != nil {
 		return err
 	}
 	unseen := without(p.ours, p.adopted)
 	p.paused, p.adopted = append(p.paused, unseen...), append(p.adopted, unseen...)
-	due := slices.DeleteFunc(slices.Clone(p.stopped), func(name string) bool { return !slices.Contains(p.paused, name) })
+	due := only(p.stopped, p.paused)
 	commands := []string{"RESUME"}
 	if p.upgraded { // PgBouncer would keep reporting the old version to new clients
 		commands = []string{"RECONNECT", "RESUME"}
 	}
+	if err := p.resumeUnlisted(commands); err != nil { // before the others; see unlisted.go
+		return err
+	}
 	if err := p.console.apply(due, commands...); err != nil {
 		return err
 	}
-	// A database of the entry "*" is not listed while it has no connection, and is still paused when a client returns.
+	// An unlisted database without a pool is still paused when a client returns.
 	p.paused, p.upgraded = without(p.paused, slices.Concat(p.ours, due)), false
 	p.stopped = without(p.stopped, due)
 	return p.restoreRefills()
@@ -166,6 +177,10 @@ func (p *pooler) resume() error {
 
 func without(all, except []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(except, name) })
+}
+
+func only(all, wanted []string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !slices.Contains(wanted, name) })
 }
 
 // advice returns what would cause errors in applications during a change. It follows a refresh.
