@@ -133,7 +133,9 @@ func (s *site) dump() {
 	script := `kubectl -n $0 get gk,pods,pvc,endpointslices -o wide; kubectl -n $0 get gk -o jsonpath='{.items[*].status}'; echo
 		kubectl -n $0 get events --field-selector involvedObject.kind=Cluster | tail -20
 		{ kubectl -n ` + operatorNamespace + ` logs deploy/gausskit-operator; kubectl -n $0 get events; } >$1/$0-operator.log 2>&1
-		for p in $(kubectl -n $0 get pods -o name); do timeout 5 kubectl -n $0 logs --all-containers --ignore-errors $p >$1/$0-${p#pod/}.log 2>&1; done`
+		for p in $(kubectl -n $0 get pods -o name); do for previous in true false; do
+			timeout 5 kubectl -n $0 logs --all-containers --ignore-errors --previous=$previous $p
+		done >$1/$0-${p#pod/}.log 2>&1; done`
 	out, _ := s.try("", "sh", "-c", script, s.namespace, s.lab.Dir()) // whatever it prints is useful
 	s.Logf("%s\nthe Pods' logs are in %s", out, s.lab.Dir())
 }

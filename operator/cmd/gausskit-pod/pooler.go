@@ -30,6 +30,8 @@ const (
 	poolerUsers = "/tmp/users.txt"
 	// poolerConsole has a user name that no role of the spec can have.
 	poolerConsole = "host=/tmp port=5432 user=gausskit dbname=pgbouncer"
+	// consoleTimeout also limits how long a transaction can delay the end of a replaced proxy.
+	consoleTimeout = 30 * time.Second
 )
 
 const poolerSettings = `[databases]
@@ -162,7 +164,7 @@ func (p *pooler) update(ctx context.Context) error {
 		err = writeAtOnce(poolerINI, fmt.Appendf(nil, poolerSettings, p.port, want.PoolSize, want.MaxClients))
 	}
 	if err == nil && p.bouncer != nil {
-		err = p.console(ctx, "RELOAD")
+		err = p.console(ctx, reload)
 	}
 	if err == nil {
 		p.applied = want
@@ -195,35 +197,52 @@ func (p *pooler) startProxy(members []string) error {
 	return errors.New("gausskit proxy has exited")
 }
 
+// retire stops a proxy once PgBouncer has closed its connections to it. The command WAIT_CLOSE cannot be used for that: while a
+// database is paused, it returns at once, or crashes PgBouncer.
 func (p *pooler) retire(ctx context.Context, proxy *child) {
-	if err := p.console(ctx, "WAIT_CLOSE"); err != nil {
+	err := p.console(ctx, func(ctx context.Context, conn *pgconn.PgConn) error {
+		return awaitZero(ctx, conn, "SHOW SERVERS", "close_needed", consoleTimeout)
+	})
+	if err != nil {
 		slog.Warn("ending the transactions that began before the members changed", "error", err)
 	}
 	proxy.stop()
 }
 
-func (p *pooler) console(ctx context.Context, command string) error {
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+// reload first waits for PgBouncer's logins to the server. It rejects clients for a second after a reload has interrupted one.
+func reload(ctx context.Context, conn *pgconn.PgConn) error {
+	_ = awaitZero(ctx, conn, "SHOW POOLS", "sv_login", 3*time.Second) // the next command reports a broken session
+	return conn.Exec(ctx, "RELOAD").Close()
+}
+
+// console runs work in a session with PgBouncer's admin console.
+func (p *pooler) console(ctx context.Context, work func(context.Context, *pgconn.PgConn) error) error {
+	ctx, cancel := context.WithTimeout(ctx, consoleTimeout)
 	defer cancel()
 	conn, err := pgconn.Connect(ctx, poolerConsole+" password="+p.password)
 	if err != nil {
 		return err
 	}
 	defer conn.Close(ctx)
-	for end := time.Now().Add(3 * time.Second); time.Now().Before(end) && isLoggingIn(ctx, conn); {
-		time.Sleep(5 * time.Millisecond)
-	}
-	return conn.Exec(ctx, command).Close()
+	return work(ctx, conn)
 }
 
-// isLoggingIn reports whether PgBouncer is connecting to the server. It rejects clients for a second after a reload
-// has interrupted that.
-func isLoggingIn(ctx context.Context, console *pgconn.PgConn) bool {
-	results, _ := console.Exec(ctx, "SHOW POOLS").ReadAll() // the next command reports a failure
-	return slices.ContainsFunc(results, func(pools *pgconn.Result) bool {
-		i := slices.IndexFunc(pools.FieldDescriptions, func(f pgconn.FieldDescription) bool { return f.Name == "sv_login" })
-		return i >= 0 && slices.ContainsFunc(pools.Rows, func(row [][]byte) bool { return string(row[i]) != "0" })
-	})
+// awaitZero repeats a command until a column is 0 in all rows.
+func awaitZero(ctx context.Context, conn *pgconn.PgConn, command, column string, timeout time.Duration) error {
+	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+		results, err := conn.Exec(ctx, command).ReadAll()
+		if err != nil {
+			return fmt.Errorf("%s: %w", command, err)
+		}
+		nonzero := slices.ContainsFunc(results, func(r *pgconn.Result) bool {
+			i := slices.IndexFunc(r.FieldDescriptions, func(f pgconn.FieldDescription) bool { return f.Name == column })
+			return i >= 0 && slices.ContainsFunc(r.Rows, func(row [][]byte) bool { return string(row[i]) != "0" })
+		})
+		if !nonzero {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s: %s is not 0 after %s", command, column, timeout)
 }
 
 // writeAtOnce keeps a reader from seeing part of a file.
