@@ -136,6 +136,8 @@ func canSwitch(from, to Site) plan.Check {
 				return "", ready(ctx, from, PartYield)
 			}
 			return "", nil
+		case !a.Writable && (a.Role == RolePrimary || a.Role == RoleAlone):
+			return fmt.Sprintf("no server of %s accepts writes", from.Name()), nil
 		case !a.Writable && a.Role != RoleYielded:
 			return fmt.Sprintf("%s is %s", from.Name(), a.relation()), nil
 		case b.Role != RoleStandby || b.Partner != from.Name():

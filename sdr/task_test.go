@@ -195,6 +195,15 @@ func TestStandbySiteCannotTakeOver(t *testing.T) {
 	}
 }
 
+func TestSwitchoverFromASiteWithoutAPrimary(t *testing.T) {
+	w := related(t)
+	w.clusters["north"].open = false
+	j := job{make: func(p *process) (sdr.Task, error) { return sdr.Switchover(p.sites()) }}
+	if err := j.runner(t, &process{world: w}).Run(t.Context()); err == nil || !strings.Contains(err.Error(), "no server of north accepts writes") {
+		t.Errorf("Run = %v with sites %s; want a rejection that names the cause", err, w)
+	}
+}
+
 // TestASiteIsLostInATask makes one site unreachable during a task. The other site continues if that
 // is safe and waits otherwise, and a failover is possible at any point. The roles are consistent
 // when the lost site returns.
