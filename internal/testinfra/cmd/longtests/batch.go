@@ -31,13 +31,13 @@ func (b batch) accepts(t test) bool {
 	return b.suite == t.suite && first.line == t.line && len(b.tests) < batchSize
 }
 
-// batches groups consecutive tests of a package. The tests that match first precede all others, each in its own
-// batch: a test of many minutes that starts late leaves the other workers idle.
-func batches(tests []test, first *regexp.Regexp) []batch {
-	var early, all []batch
+// batches groups consecutive tests of a package. Each test that matches alone gets the whole machine: one that runs
+// several clusters itself would starve the tests beside it.
+func batches(tests []test, alone *regexp.Regexp) []batch {
+	var all, single []batch
 	for _, t := range tests {
-		if first.MatchString(t.String()) {
-			early = append(early, batch{suite: t.suite, tests: []test{t}})
+		if alone.MatchString(t.String()) {
+			single = append(single, batch{suite: t.suite, tests: []test{t}, alone: true})
 			continue
 		}
 		if len(all) == 0 || !all[len(all)-1].accepts(t) {
@@ -46,5 +46,5 @@ func batches(tests []test, first *regexp.Regexp) []batch {
 		last := &all[len(all)-1]
 		last.tests = append(last.tests, t)
 	}
-	return append(early, all...)
+	return append(all, single...)
 }

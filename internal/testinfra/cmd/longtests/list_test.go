@@ -75,14 +75,14 @@ func TestListsOfTheRepositoryNameExistingTests(t *testing.T) {
 	}
 }
 
-func TestChosenTestsStartFirstAndAlone(t *testing.T) {
+func TestChosenTestsRunAlone(t *testing.T) {
 	a, b := &suite{dir: "a"}, &suite{dir: "b"}
 	tests := []test{{suite: a, name: "A"}, {suite: b, name: "B"}, {suite: b, name: "Slow"}, {suite: b, name: "Slower"}, {suite: b, name: "C"}}
-	var got [][]test
+	var got []any
 	for _, b := range batches(tests, regexp.MustCompile("^b Slow")) {
-		got = append(got, b.tests)
+		got = append(got, b.tests, b.alone)
 	}
-	if want := "[[b Slow] [b Slower] [a A] [b B b C]]"; fmt.Sprint(got) != want {
+	if want := "[[a A] false [b B b C] false [b Slow] true [b Slower] true]"; fmt.Sprint(got) != want {
 		t.Errorf("batches = %v, want %s", got, want)
 	}
 }

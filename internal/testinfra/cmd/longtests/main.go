@@ -51,7 +51,7 @@ func main() {
 
 type options struct {
 	run, skip      regexp.Regexp
-	first          regexp.Regexp
+	alone          regexp.Regexp
 	record         bool
 	list, parts    string
 	passed, logs   string
@@ -66,7 +66,7 @@ func parseOptions(args []string) (*options, error) {
 	flags := flag.NewFlagSet("longtests", flag.ContinueOnError)
 	flags.TextVar(&o.run, "run", regexp.MustCompile(""), "run the tests that match this `regexp`; it is applied to texts such as \"ha/postgres TestStart\"")
 	flags.TextVar(&o.skip, "skip", regexp.MustCompile("^$"), "omit the tests that match this `regexp`")
-	flags.TextVar(&o.first, "first", regexp.MustCompile("^$"), "start the tests that match this `regexp` first, each in its own process")
+	flags.TextVar(&o.alone, "alone", regexp.MustCompile("^test/kinds Test(Alarms|Kinds)$"), "run the tests that match this `regexp` last, one at a time")
 	flags.BoolVar(&o.record, "record", false, "record the results in the history of the shards")
 	flags.StringVar(&o.list, "list", "", "run only the tests in this `file`")
 	flags.StringVar(&o.parts, "parts", "", "run only these `parts` of the list, separated by spaces")
@@ -199,7 +199,7 @@ func runTests(ctx context.Context, root string, o *options, tests []test, out io
 
 	r := runner{options: o, root: root, scratch: scratch, report: rep}
 	built := r.build(ctx, tests)
-	r.runAll(ctx, batches(built, &o.first))
+	r.runAll(ctx, batches(built, &o.alone))
 	return rep, nil
 }
 

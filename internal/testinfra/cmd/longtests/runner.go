@@ -16,14 +16,24 @@ type runner struct {
 	report        *report
 }
 
-// runAll runs the batches side by side, and then the tests of time bounds one at a time.
-func (r *runner) runAll(ctx context.Context, queue []batch) {
+// runAll runs the batches side by side, and then those that need the whole machine one at a time.
+func (r *runner) runAll(ctx context.Context, all []batch) {
 	type result struct {
 		serial string
 		next   []batch
 	}
 	done := make(chan result)
-	var postponed []batch
+	var queue, postponed []batch
+	enqueue := func(batches []batch) {
+		for _, b := range slices.Backward(batches) {
+			if b.alone {
+				postponed = slices.Insert(postponed, 0, b)
+			} else {
+				queue = slices.Insert(queue, 0, b)
+			}
+		}
+	}
+	enqueue(all)
 	var running []string // the serial part of each running batch, or ""
 	for len(running) > 0 || (len(queue) > 0 && ctx.Err() == nil) {
 		if i := firstReady(queue, running); i >= 0 && len(running) < r.workers && ctx.Err() == nil {
@@ -34,13 +44,7 @@ func (r *runner) runAll(ctx context.Context, queue []batch) {
 			continue
 		}
 		ended := <-done
-		for _, next := range ended.next {
-			if next.alone {
-				postponed = append(postponed, next)
-			} else {
-				queue = append([]batch{next}, queue...)
-			}
-		}
+		enqueue(ended.next)
 		i := slices.Index(running, ended.serial)
 		running = slices.Delete(running, i, i+1)
 	}
