@@ -28,6 +28,9 @@ import (
 // fenceTimeout is shorter than the default, because a standby waits for it.
 const fenceTimeout = 6 * time.Second
 
+// outletsTTL is the manual's ttl for a slow device. The outlets confirm about 12 s after a cut, when a primary with 15 s steps down.
+const outletsTTL = 30 * time.Second
+
 // fencedCluster comes from "gausskit init", and its hosts have power switches.
 type fencedCluster struct {
 	*cluster
@@ -63,6 +66,7 @@ func newFencedCluster(t *testing.T, r *run, size int, o fencedOptions) *fencedCl
 	}
 	if o.outlets {
 		c.outlets = hostlab.NewOutlets(t, c.power[c.hosts[0]], c.power[c.hosts[1]])
+		c.bounds = boundsFor(outletsTTL, time.Second)
 	}
 	c.operator = c.AddHost("operator", hostlab.Loopback())
 	c.operator.File = c.hosts[0].File
@@ -70,6 +74,9 @@ func newFencedCluster(t *testing.T, r *run, size int, o fencedOptions) *fencedCl
 		c.initializeFenced(h)
 		if o.upgradePrograms != "" {
 			c.WriteFile(h.File, c.Replace(c.ReadFile(h.File), "server:\n", "server:\n  upgradePrograms: "+o.upgradePrograms+"\n"), 0o644)
+		}
+		if o.outlets {
+			c.WriteFile(h.File, c.Replace(c.ReadFile(h.File), "ttl: 15s", "ttl: "+outletsTTL.String()), 0o644)
 		}
 		if o.repository {
 			c.createDir(c.Path("repository"))
