@@ -80,11 +80,11 @@ func outcomeLevel(o *Outcome) zapcore.Level {
 	return zapcore.WarnLevel
 }
 
-// logDurability logs that degraded mode has begun, changed or ended.
+// logDurability logs the decision to begin, change or end degraded mode. The server is changed later, and not while the store is unavailable.
 func (n *Node) logDurability(c DurabilityChange) {
-	level, text := zapcore.WarnLevel, fmt.Sprintf("durability is degraded: commits wait for %d of %d required synchronous standbys", c.To, c.Want)
+	level, text := zapcore.WarnLevel, fmt.Sprintf("lowering durability: commits will wait for %d of %d required synchronous standbys", c.To, c.Want)
 	if !c.Degraded {
-		level, text = zapcore.InfoLevel, fmt.Sprintf("durability is restored: commits wait for %d of %d required synchronous standbys", c.To, c.Want)
+		level, text = zapcore.InfoLevel, fmt.Sprintf("restoring durability: commits will wait for %d of %d required synchronous standbys", c.To, c.Want)
 	}
 	n.book.Event(level, "durability", text, zap.Int("from", c.From), zap.Int("to", c.To), zap.Int("want", c.Want), zap.Bool("degraded", c.Degraded))
 }
