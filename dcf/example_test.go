@@ -37,8 +37,7 @@ func Example() {
 // Parse reports all problems at once, each with its position and a machine-readable reason.
 func ExampleParse() {
 	_, err := dcf.Parse(`[{"stream_id":1,"node_id":300,"ip":"db1","port":70000,"role":"LEADER"}]`)
-	var problems dcf.Problems
-	if errors.As(err, &problems) {
+	if problems, ok := errors.AsType[dcf.Problems](err); ok {
 		for _, p := range problems {
 			fmt.Printf("%d %s %s\n", p.Offset, p.Key, p.Reason)
 		}

@@ -35,8 +35,7 @@ func Example() {
 // Parse reports all problems at once, each with its position and a machine-readable reason.
 func ExampleParse() {
 	_, err := dms.Parse("0:db1:1611,a:10.0.0.2:70000,2:fe80::1:1611")
-	var problems dms.Problems
-	if errors.As(err, &problems) {
+	if problems, ok := errors.AsType[dms.Problems](err); ok {
 		for _, p := range problems {
 			fmt.Println(p.Index, p.Offset, p.Key, p.Reason)
 		}

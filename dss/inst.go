@@ -166,8 +166,7 @@ func (c *Inst) Nodes() (Nodes, error) {
 		s.Value = lookup(nameNodes).Default
 	}
 	nodes, err := ParseNodes(s.Value)
-	var found Problems
-	if errors.As(err, &found) {
+	if found, ok := errors.AsType[Problems](err); ok {
 		for i := range found {
 			found[i].Key = nameNodes
 		}
@@ -297,8 +296,7 @@ func renamed(name string, r release.Release) (string, bool) {
 
 // includeDetail returns why an included file could not be read, without repeating its name.
 func includeDetail(err error) string {
-	var path *fs.PathError
-	if errors.As(err, &path) {
+	if path, ok := errors.AsType[*fs.PathError](err); ok {
 		return path.Err.Error()
 	}
 	return err.Error()

@@ -176,8 +176,7 @@ func TestValuesOfParameters(t *testing.T) {
 		}
 		v, err := p.Parse(test.text)
 		got := v.String()
-		var problem dss.Problem
-		if errors.As(err, &problem) {
+		if problem, ok := errors.AsType[dss.Problem](err); ok {
 			got = problem.Reason.String()
 			if problem.Key != test.name {
 				t.Errorf("%s = %q: problem %+v names another key", test.name, test.text, problem)

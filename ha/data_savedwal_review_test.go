@@ -44,11 +44,11 @@ func TestWhenSavedWALHoldsARejoin(t *testing.T) {
 		saved   SavedWAL
 		want    string // substring of the expected reason; empty if the rejoin may proceed
 	}{
-		"safe failover":                 {[]TermEntry{first, safe}, tail, ""},
-		"safe failover, count unknown":  {[]TermEntry{first, safe}, with(func(s *SavedWAL) { s.Commits = CommitsUnknown }), ""},
-		"later loss concerns other WAL": {[]TermEntry{first, safe, laterUnknown}, tail, ""},
-		"forced failover":               {[]TermEntry{first, forced, later}, tail, ""},
-		"no commits":                    {[]TermEntry{first, unknown}, with(func(s *SavedWAL) { s.Commits = 0 }), ""},
+		"safe failover":                                   {[]TermEntry{first, safe}, tail, ""},
+		"safe failover, count unknown":                    {[]TermEntry{first, safe}, with(func(s *SavedWAL) { s.Commits = CommitsUnknown }), ""},
+		"later loss concerns other WAL":                   {[]TermEntry{first, safe, laterUnknown}, tail, ""},
+		"forced failover":                                 {[]TermEntry{first, forced, later}, tail, ""},
+		"no commits":                                      {[]TermEntry{first, unknown}, with(func(s *SavedWAL) { s.Commits = 0 }), ""},
 		"a later primary had more of the shared timeline": {[]TermEntry{first, safe, sibling}, own, ""},
 		"its own term had more of the shared timeline":    {[]TermEntry{first, short, shorterSibling}, own, ""},
 		"a re-election began the timeline":                {[]TermEntry{restarted}, tail, ""},

@@ -103,8 +103,7 @@ func (m machine) program(ctx context.Context, r Run) error {
 		}
 	}
 	_, err := m.run(ctx, r.Timeout, r.Exit, c)
-	var exit *ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*ExitError](err); ok {
 		exit.Program = path.Base(r.Args[0])
 		if r.Secret != "" && strings.Contains(exit.Line, strings.TrimSuffix(string(c.Stdin), "\n")) {
 			exit.Line = "" // omit the output line because it contains the secret

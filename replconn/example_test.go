@@ -29,8 +29,7 @@ func Example() {
 // Parse reports every problem, with its position, its key and a machine-readable reason.
 func ExampleParse_problems() {
 	_, err := replconn.Parse("localhost=10.0.0.1 localport=70000 remotehost=[::1] iscascade=True")
-	var bad *replconn.ParseError
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*replconn.ParseError](err); ok {
 		for _, p := range bad.Problems {
 			fmt.Println(p.Offset, p.Key, p.Reason)
 		}

@@ -87,8 +87,7 @@ func (p *program) printError(cmd *cobra.Command, err error) {
 		p.wrapped(p.errOut, label, words(strings.ReplaceAll(line, "\t", "    ")), plainStyle)
 		label = "  "
 	}
-	var refused *ha.RefusedError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*ha.RefusedError](err); ok {
 		p.explainRefusal(refused)
 	}
 	if advised, ok := errors.AsType[*advisedRefusal](err); ok {

@@ -120,8 +120,7 @@ type Finding struct {
 // where returns a key that identifies the same finding in different passes. The key omits the
 // reason text, which may contain numbers that change between passes.
 func (f Finding) where() string {
-	var corrupt *CorruptError
-	if errors.As(f.Err, &corrupt) {
+	if corrupt, ok := errors.AsType[*CorruptError](f.Err); ok {
 		return f.Path + " " + corrupt.Place.String()
 	}
 	return f.String()

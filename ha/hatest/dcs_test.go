@@ -318,8 +318,7 @@ func TestEachStoreCaseFindsItsFault(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), self, "-test.run=^TestFaultyStores$", "-test.v", "-test.parallel=100", "-test.timeout=2m")
 	cmd.Env = append(os.Environ(), inFaultyRun+"=1")
 	out, err := cmd.Output()
-	var exit *exec.ExitError
-	if !errors.As(err, &exit) {
+	if _, ok := errors.AsType[*exec.ExitError](err); !ok {
 		t.Fatalf("the faulty stores passed: %v", err)
 	}
 	for _, f := range faults() {

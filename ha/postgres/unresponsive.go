@@ -26,8 +26,7 @@ func unresponsive(err error) bool {
 	if notAcceptingConnections(err) || sqlstate.Is(err, codeAdminShutdown, codeCrashShutdown) {
 		return true
 	}
-	var answer *pgconn.PgError
-	if errors.As(err, &answer) {
+	if _, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return false
 	}
 	return transient(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) ||

@@ -151,8 +151,7 @@ func readDevices(text string) (all []device, at int, err error) {
 			return all, 0, nil
 		}
 		if err != nil {
-			var syntax *xml.SyntaxError
-			if errors.As(err, &syntax) {
+			if syntax, ok := errors.AsType[*xml.SyntaxError](err); ok {
 				err = errors.New(syntax.Msg)
 			}
 			return nil, int(d.InputOffset()), err

@@ -11,7 +11,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/cenkalti/backoff/v4"
+	"github.com/cenkalti/backoff/v7"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
@@ -127,7 +127,6 @@ func newBackoff() *backoff.ExponentialBackOff {
 	b.InitialInterval = 25 * time.Millisecond
 	b.Multiplier = 2
 	b.MaxInterval = 2 * time.Second
-	b.MaxElapsedTime = 0
 	b.Reset()
 	return b
 }

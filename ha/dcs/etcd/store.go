@@ -97,8 +97,7 @@ func (s *Store) Load(ctx context.Context, prefix string) (dcs.Snapshot, error) {
 		return err
 	})
 	if err != nil {
-		var u *dcs.UnavailableError
-		if errors.As(err, &u) {
+		if u, ok := errors.AsType[*dcs.UnavailableError](err); ok {
 			u.MayHave = false // a read changes nothing
 		}
 		return dcs.Snapshot{}, err

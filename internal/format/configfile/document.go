@@ -147,8 +147,7 @@ func shorten(text string, limit int) string {
 // is the file name to show in problem reports.
 func (f *Format) Parse(name string, text []byte, into any) (*Document, *Problem) {
 	fail := func(err error) (*Document, *Problem) {
-		var p *Problem
-		if errors.As(err, &p) {
+		if p, ok := errors.AsType[*Problem](err); ok {
 			p.File = name
 			return nil, p
 		}

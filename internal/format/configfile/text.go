@@ -162,8 +162,7 @@ func parseLayout(l *layout) (*yaml.Node, error) {
 	if err == nil {
 		return &root, nil
 	}
-	var at *yaml.LoadError
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*yaml.LoadError](err); ok {
 		if open := at.ContextMark; strings.Contains(at.ContextMsg, "quoted scalar") && strings.Contains(at.Message, "end of stream") {
 			return nil, &Problem{Line: open.Line, Column: l.back(open.Line, open.Column), Text: "the quote is not closed: add a quote at the end of the value"}
 		}

@@ -94,8 +94,7 @@ func (c Cmd) Run(ctx context.Context) (Output, error) {
 	if ctx.Err() != nil && err != nil {
 		return out, fmt.Errorf("%s: %w", filepath.Base(c.Path), context.Cause(ctx))
 	}
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return out, exitError(filepath.Base(c.Path), exit.Sys().(syscall.WaitStatus))
 	}
 	return out, err

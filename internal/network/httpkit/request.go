@@ -110,8 +110,7 @@ func ReadBytes(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	_ = rc.SetReadDeadline(time.Now().Add(BodyTimeout)) // not every server supports deadlines
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxBody))
 	_ = rc.SetReadDeadline(time.Time{})
-	var large *http.MaxBytesError
-	if errors.As(err, &large) {
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return nil, Errorf(CodeTooLarge, "send a smaller body", "the body is longer than %d bytes", MaxBody)
 	}
 	if err != nil {

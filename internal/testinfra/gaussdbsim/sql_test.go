@@ -52,8 +52,7 @@ func TestLogin(t *testing.T) {
 	if err == nil {
 		conn.Close(context.Background())
 	} else {
-		var down *gausspgx.DowngradeError
-		if !errors.As(err, &down) {
+		if _, ok := errors.AsType[*gausspgx.DowngradeError](err); !ok {
 			t.Errorf("md5: %v; want a DowngradeError", err)
 		}
 	}
@@ -115,8 +114,7 @@ func TestStatements(t *testing.T) {
 			}
 			err = rows.Err()
 		}
-		var pgErr *pgconn.PgError
-		if errors.As(err, &pgErr) {
+		if pgErr, ok := errors.AsType[*pgconn.PgError](err); ok {
 			got = "!" + pgErr.Code
 		} else if err != nil {
 			got = err.Error()

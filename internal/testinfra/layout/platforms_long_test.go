@@ -51,7 +51,7 @@ func TestControlPlaneCompilesForWindows(t *testing.T) {
 func TestTypeErrorsChecksDependencies(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":   "module planted\n\ngo 1.26\n",
+		"go.mod":   "module planted\n\ngo 1.27\n",
 		"a/a.go":   "package a\n\nimport _ \"planted/a/b\"\n",
 		"a/b/b.go": "package b\n\nimport \"syscall\"\n\nfunc F() int { return syscall.O_NOFOLLOW }\n",
 	} {

@@ -28,7 +28,7 @@ const (
 func arrows() []layout.Arrow {
 	const (
 		zap     = "go.uber.org/zap/..."
-		backoff = "github.com/cenkalti/backoff/v4"
+		backoff = "github.com/cenkalti/backoff/v7"
 		xsync   = "golang.org/x/sync/..."
 		pgx     = "github.com/jackc/pgx/v5/..."
 		yaml    = "go.yaml.in/yaml/v4"
@@ -367,7 +367,7 @@ func TestValuesCompileAlone(t *testing.T) {
 func TestLinkedModules(t *testing.T) {
 	const zap, multierr = "go.uber.org/zap", "go.uber.org/multierr"
 	// These are the modules of etcd's client. Only ha/dcs/embedded may link etcd's server.
-	etcdClient := []string{"github.com/cenkalti/backoff/v4", "github.com/coreos/go-semver", "github.com/coreos/go-systemd/v22", "github.com/golang/protobuf",
+	etcdClient := []string{"github.com/cenkalti/backoff/v7", "github.com/coreos/go-semver", "github.com/coreos/go-systemd/v22", "github.com/golang/protobuf",
 		"github.com/grpc-ecosystem/grpc-gateway/v2", "go.etcd.io/etcd/api/v3", "go.etcd.io/etcd/client/pkg/v3", "go.etcd.io/etcd/client/v3", multierr, zap,
 		"golang.org/x/net", "golang.org/x/sys", "golang.org/x/text", "google.golang.org/genproto/googleapis/api", "google.golang.org/genproto/googleapis/rpc",
 		"google.golang.org/grpc", "google.golang.org/protobuf"}
@@ -376,7 +376,7 @@ func TestLinkedModules(t *testing.T) {
 		"ha/dcs/embedded/control": etcdClient,
 		"ha/member": slices.Concat(etcdClient, []string{"github.com/beorn7/perks", "github.com/cespare/xxhash/v2", "github.com/jackc/pgpassfile", "github.com/jackc/pgservicefile",
 			"github.com/jackc/pgx/v5", "github.com/jackc/puddle/v2", "github.com/munnerz/goautoneg", "github.com/prometheus/client_golang", "github.com/prometheus/client_model",
-			"github.com/prometheus/common", "github.com/prometheus/procfs", "github.com/robfig/cron/v3", "github.com/xdg-go/stringprep", "go.yaml.in/yaml/v4", "golang.org/x/sync"}),
+			"github.com/pandatix/go-abnf", "github.com/prometheus/common", "github.com/prometheus/procfs", "github.com/robfig/cron/v3", "github.com/xdg-go/stringprep", "go.yaml.in/yaml/v4", "golang.org/x/sync"}),
 
 		"ha/topology/postgres": {"github.com/jackc/pgpassfile", "github.com/jackc/pgservicefile", "github.com/jackc/pgx/v5", "golang.org/x/text"},
 		"ha/topology/mysql":    {"filippo.io/edwards25519", "github.com/go-sql-driver/mysql"},
@@ -388,7 +388,7 @@ func TestLinkedModules(t *testing.T) {
 		"ha/httpapi":            {multierr, zap},
 		"ha/opengauss/gausspgx": {"github.com/jackc/pgpassfile", "github.com/jackc/pgservicefile", "github.com/jackc/pgx/v5", "github.com/jackc/puddle/v2", "golang.org/x/sync", "golang.org/x/text"},
 		"ha/metrics": {"github.com/beorn7/perks", "github.com/cespare/xxhash/v2", "github.com/munnerz/goautoneg", "github.com/prometheus/client_golang",
-			"github.com/prometheus/client_model", "github.com/prometheus/common", "github.com/prometheus/procfs", multierr, zap, "golang.org/x/sys", "google.golang.org/protobuf"},
+			"github.com/pandatix/go-abnf", "github.com/prometheus/client_model", "github.com/prometheus/common", "github.com/prometheus/procfs", multierr, zap, "golang.org/x/sys", "google.golang.org/protobuf"},
 	}
 	for dir, want := range modules {
 		has, err := layout.Modules(t.Context(), root, dir)

@@ -48,7 +48,7 @@ func main() {
 // alone. It includes two bugs in one function, and one bug that spans two functions.
 func TestBuildTogether(t *testing.T) {
 	here := t.TempDir()
-	for name, text := range map[string]string{"go.mod": "module example.com/healthy\n\ngo 1.24\n", "main.go": healthy} {
+	for name, text := range map[string]string{"go.mod": "module example.com/healthy\n\ngo 1.27\n", "main.go": healthy} {
 		if err := os.WriteFile(filepath.Join(here, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -368,12 +368,12 @@ spec:
                       and zone for each member.
                     properties:
                       nodeAffinity:
-                        description: Describes node affinity scheduling rules for
-                          the pod.
+                        description: nodeAffinity describes node affinity scheduling
+                          rules for the pod.
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             description: |-
-                              The scheduler will prefer to schedule pods to nodes that satisfy
+                              preferredDuringSchedulingIgnoredDuringExecution specifies that the scheduler will prefer to schedule pods to nodes that satisfy
                               the affinity expressions specified by this field, but it may choose
                               a node that violates one or more of the expressions. The node that is
                               most preferred is the one with the greatest sum of weights, i.e.
@@ -388,29 +388,29 @@ spec:
                                 (i.e. it's a no-op). A null preferred scheduling term matches no objects (i.e. is also a no-op).
                               properties:
                                 preference:
-                                  description: A node selector term, associated with
-                                    the corresponding weight.
+                                  description: preference is a node selector term,
+                                    associated with the corresponding weight.
                                   properties:
                                     matchExpressions:
-                                      description: A list of node selector requirements
-                                        by node's labels.
+                                      description: matchExpressions is a list of node
+                                        selector requirements by node's labels.
                                       items:
                                         description: |-
                                           A node selector requirement is a selector that contains values, a key, and an operator
                                           that relates the key and values.
                                         properties:
                                           key:
-                                            description: The label key that the selector
-                                              applies to.
+                                            description: key is the label key that
+                                              the selector applies to.
                                             type: string
                                           operator:
                                             description: |-
-                                              Represents a key's relationship to a set of values.
+                                              operator represents a key's relationship to a set of values.
                                               Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
                                             type: string
                                           values:
                                             description: |-
-                                              An array of string values. If the operator is In or NotIn,
+                                              values is an array of string values. If the operator is In or NotIn,
                                               the values array must be non-empty. If the operator is Exists or DoesNotExist,
                                               the values array must be empty. If the operator is Gt or Lt, the values
                                               array must have a single element, which will be interpreted as an integer.
@@ -426,25 +426,25 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     matchFields:
-                                      description: A list of node selector requirements
-                                        by node's fields.
+                                      description: matchFields is a list of node selector
+                                        requirements by node's fields.
                                       items:
                                         description: |-
                                           A node selector requirement is a selector that contains values, a key, and an operator
                                           that relates the key and values.
                                         properties:
                                           key:
-                                            description: The label key that the selector
-                                              applies to.
+                                            description: key is the label key that
+                                              the selector applies to.
                                             type: string
                                           operator:
                                             description: |-
-                                              Represents a key's relationship to a set of values.
+                                              operator represents a key's relationship to a set of values.
                                               Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
                                             type: string
                                           values:
                                             description: |-
-                                              An array of string values. If the operator is In or NotIn,
+                                              values is an array of string values. If the operator is In or NotIn,
                                               the values array must be non-empty. If the operator is Exists or DoesNotExist,
                                               the values array must be empty. If the operator is Gt or Lt, the values
                                               array must have a single element, which will be interpreted as an integer.
@@ -462,8 +462,9 @@ spec:
                                   type: object
                                   x-kubernetes-map-type: atomic
                                 weight:
-                                  description: Weight associated with matching the
-                                    corresponding nodeSelectorTerm, in the range 1-100.
+                                  description: weight is the weight associated with
+                                    matching the corresponding nodeSelectorTerm, in
+                                    the range 1-100.
                                   format: int32
                                   type: integer
                               required:
@@ -474,15 +475,16 @@ spec:
                             x-kubernetes-list-type: atomic
                           requiredDuringSchedulingIgnoredDuringExecution:
                             description: |-
-                              If the affinity requirements specified by this field are not met at
+                              requiredDuringSchedulingIgnoredDuringExecution specifies that if the affinity requirements specified by this field are not met at
                               scheduling time, the pod will not be scheduled onto the node.
                               If the affinity requirements specified by this field cease to be met
                               at some point during pod execution (e.g. due to an update), the system
                               may or may not try to eventually evict the pod from its node.
                             properties:
                               nodeSelectorTerms:
-                                description: Required. A list of node selector terms.
-                                  The terms are ORed.
+                                description: |-
+                                  nodeSelectorTerms is a list of node selector terms. The terms are ORed.
+                                  Required. A list of node selector terms. The terms are ORed.
                                 items:
                                   description: |-
                                     A null or empty node selector term matches no objects. The requirements of
@@ -490,25 +492,25 @@ spec:
                                     The TopologySelectorTerm type implements a subset of the NodeSelectorTerm.
                                   properties:
                                     matchExpressions:
-                                      description: A list of node selector requirements
-                                        by node's labels.
+                                      description: matchExpressions is a list of node
+                                        selector requirements by node's labels.
                                       items:
                                         description: |-
                                           A node selector requirement is a selector that contains values, a key, and an operator
                                           that relates the key and values.
                                         properties:
                                           key:
-                                            description: The label key that the selector
-                                              applies to.
+                                            description: key is the label key that
+                                              the selector applies to.
                                             type: string
                                           operator:
                                             description: |-
-                                              Represents a key's relationship to a set of values.
+                                              operator represents a key's relationship to a set of values.
                                               Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
                                             type: string
                                           values:
                                             description: |-
-                                              An array of string values. If the operator is In or NotIn,
+                                              values is an array of string values. If the operator is In or NotIn,
                                               the values array must be non-empty. If the operator is Exists or DoesNotExist,
                                               the values array must be empty. If the operator is Gt or Lt, the values
                                               array must have a single element, which will be interpreted as an integer.
@@ -524,25 +526,25 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     matchFields:
-                                      description: A list of node selector requirements
-                                        by node's fields.
+                                      description: matchFields is a list of node selector
+                                        requirements by node's fields.
                                       items:
                                         description: |-
                                           A node selector requirement is a selector that contains values, a key, and an operator
                                           that relates the key and values.
                                         properties:
                                           key:
-                                            description: The label key that the selector
-                                              applies to.
+                                            description: key is the label key that
+                                              the selector applies to.
                                             type: string
                                           operator:
                                             description: |-
-                                              Represents a key's relationship to a set of values.
+                                              operator represents a key's relationship to a set of values.
                                               Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
                                             type: string
                                           values:
                                             description: |-
-                                              An array of string values. If the operator is In or NotIn,
+                                              values is an array of string values. If the operator is In or NotIn,
                                               the values array must be non-empty. If the operator is Exists or DoesNotExist,
                                               the values array must be empty. If the operator is Gt or Lt, the values
                                               array must have a single element, which will be interpreted as an integer.
@@ -567,13 +569,13 @@ spec:
                             x-kubernetes-map-type: atomic
                         type: object
                       podAffinity:
-                        description: Describes pod affinity scheduling rules (e.g.
-                          co-locate this pod in the same node, zone, etc. as some
-                          other pod(s)).
+                        description: podAffinity describes pod affinity scheduling
+                          rules (e.g. co-locate this pod in the same node, zone, etc.
+                          as some other pod(s)).
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             description: |-
-                              The scheduler will prefer to schedule pods to nodes that satisfy
+                              preferredDuringSchedulingIgnoredDuringExecution specifies that the scheduler will prefer to schedule pods to nodes that satisfy
                               the affinity expressions specified by this field, but it may choose
                               a node that violates one or more of the expressions. The node that is
                               most preferred is the one with the greatest sum of weights, i.e.
@@ -588,12 +590,12 @@ spec:
                                 node(s)
                               properties:
                                 podAffinityTerm:
-                                  description: Required. A pod affinity term, associated
-                                    with the corresponding weight.
+                                  description: podAffinityTerm is a pod affinity term,
+                                    associated with the corresponding weight. required.
                                   properties:
                                     labelSelector:
                                       description: |-
-                                        A label query over a set of resources, in this case pods.
+                                        labelSelector is a label query over a set of resources, in this case pods.
                                         If it's null, this PodAffinityTerm matches with no Pods.
                                       properties:
                                         matchExpressions:
@@ -642,7 +644,7 @@ spec:
                                       x-kubernetes-map-type: atomic
                                     matchLabelKeys:
                                       description: |-
-                                        MatchLabelKeys is a set of pod label keys to select which pods will
+                                        matchLabelKeys is a set of pod label keys to select which pods will
                                         be taken into consideration. The keys are used to lookup values from the
                                         incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
                                         to select the group of existing pods which pods will be taken into consideration
@@ -656,7 +658,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     mismatchLabelKeys:
                                       description: |-
-                                        MismatchLabelKeys is a set of pod label keys to select which pods will
+                                        mismatchLabelKeys is a set of pod label keys to select which pods will
                                         be taken into consideration. The keys are used to lookup values from the
                                         incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
                                         to select the group of existing pods which pods will be taken into consideration
@@ -670,7 +672,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     namespaceSelector:
                                       description: |-
-                                        A label query over the set of namespaces that the term applies to.
+                                        namespaceSelector is a label query over the set of namespaces that the term applies to.
                                         The term is applied to the union of the namespaces selected by this field
                                         and the ones listed in the namespaces field.
                                         null selector and null or empty namespaces list means "this pod's namespace".
@@ -732,6 +734,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     topologyKey:
                                       description: |-
+                                        topologyKey is the key of the node label that the system uses to denote such a topology domain.
                                         This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
                                         the labelSelector in the specified namespaces, where co-located is defined as running on a node
                                         whose value of the label with key topologyKey matches that of any node on which any of the
@@ -755,7 +758,7 @@ spec:
                             x-kubernetes-list-type: atomic
                           requiredDuringSchedulingIgnoredDuringExecution:
                             description: |-
-                              If the affinity requirements specified by this field are not met at
+                              requiredDuringSchedulingIgnoredDuringExecution specifies that if the affinity requirements specified by this field are not met at
                               scheduling time, the pod will not be scheduled onto the node.
                               If the affinity requirements specified by this field cease to be met
                               at some point during pod execution (e.g. due to a pod label update), the
@@ -773,7 +776,7 @@ spec:
                               properties:
                                 labelSelector:
                                   description: |-
-                                    A label query over a set of resources, in this case pods.
+                                    labelSelector is a label query over a set of resources, in this case pods.
                                     If it's null, this PodAffinityTerm matches with no Pods.
                                   properties:
                                     matchExpressions:
@@ -822,7 +825,7 @@ spec:
                                   x-kubernetes-map-type: atomic
                                 matchLabelKeys:
                                   description: |-
-                                    MatchLabelKeys is a set of pod label keys to select which pods will
+                                    matchLabelKeys is a set of pod label keys to select which pods will
                                     be taken into consideration. The keys are used to lookup values from the
                                     incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
                                     to select the group of existing pods which pods will be taken into consideration
@@ -836,7 +839,7 @@ spec:
                                   x-kubernetes-list-type: atomic
                                 mismatchLabelKeys:
                                   description: |-
-                                    MismatchLabelKeys is a set of pod label keys to select which pods will
+                                    mismatchLabelKeys is a set of pod label keys to select which pods will
                                     be taken into consideration. The keys are used to lookup values from the
                                     incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
                                     to select the group of existing pods which pods will be taken into consideration
@@ -850,7 +853,7 @@ spec:
                                   x-kubernetes-list-type: atomic
                                 namespaceSelector:
                                   description: |-
-                                    A label query over the set of namespaces that the term applies to.
+                                    namespaceSelector is a label query over the set of namespaces that the term applies to.
                                     The term is applied to the union of the namespaces selected by this field
                                     and the ones listed in the namespaces field.
                                     null selector and null or empty namespaces list means "this pod's namespace".
@@ -912,6 +915,7 @@ spec:
                                   x-kubernetes-list-type: atomic
                                 topologyKey:
                                   description: |-
+                                    topologyKey is the key of the node label that the system uses to denote such a topology domain.
                                     This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
                                     the labelSelector in the specified namespaces, where co-located is defined as running on a node
                                     whose value of the label with key topologyKey matches that of any node on which any of the
@@ -925,13 +929,13 @@ spec:
                             x-kubernetes-list-type: atomic
                         type: object
                       podAntiAffinity:
-                        description: Describes pod anti-affinity scheduling rules
-                          (e.g. avoid putting this pod in the same node, zone, etc.
-                          as some other pod(s)).
+                        description: podAntiAffinity describes pod anti-affinity scheduling
+                          rules (e.g. avoid putting this pod in the same node, zone,
+                          etc. as some other pod(s)).
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             description: |-
-                              The scheduler will prefer to schedule pods to nodes that satisfy
+                              preferredDuringSchedulingIgnoredDuringExecution specifies that the scheduler will prefer to schedule pods to nodes that satisfy
                               the anti-affinity expressions specified by this field, but it may choose
                               a node that violates one or more of the expressions. The node that is
                               most preferred is the one with the greatest sum of weights, i.e.
@@ -946,12 +950,12 @@ spec:
                                 node(s)
                               properties:
                                 podAffinityTerm:
-                                  description: Required. A pod affinity term, associated
-                                    with the corresponding weight.
+                                  description: podAffinityTerm is a pod affinity term,
+                                    associated with the corresponding weight. required.
                                   properties:
                                     labelSelector:
                                       description: |-
-                                        A label query over a set of resources, in this case pods.
+                                        labelSelector is a label query over a set of resources, in this case pods.
                                         If it's null, this PodAffinityTerm matches with no Pods.
                                       properties:
                                         matchExpressions:
@@ -1000,7 +1004,7 @@ spec:
                                       x-kubernetes-map-type: atomic
                                     matchLabelKeys:
                                       description: |-
-                                        MatchLabelKeys is a set of pod label keys to select which pods will
+                                        matchLabelKeys is a set of pod label keys to select which pods will
                                         be taken into consideration. The keys are used to lookup values from the
                                         incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
                                         to select the group of existing pods which pods will be taken into consideration
@@ -1014,7 +1018,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     mismatchLabelKeys:
                                       description: |-
-                                        MismatchLabelKeys is a set of pod label keys to select which pods will
+                                        mismatchLabelKeys is a set of pod label keys to select which pods will
                                         be taken into consideration. The keys are used to lookup values from the
                                         incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
                                         to select the group of existing pods which pods will be taken into consideration
@@ -1028,7 +1032,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     namespaceSelector:
                                       description: |-
-                                        A label query over the set of namespaces that the term applies to.
+                                        namespaceSelector is a label query over the set of namespaces that the term applies to.
                                         The term is applied to the union of the namespaces selected by this field
                                         and the ones listed in the namespaces field.
                                         null selector and null or empty namespaces list means "this pod's namespace".
@@ -1090,6 +1094,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     topologyKey:
                                       description: |-
+                                        topologyKey is the key of the node label that the system uses to denote such a topology domain.
                                         This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
                                         the labelSelector in the specified namespaces, where co-located is defined as running on a node
                                         whose value of the label with key topologyKey matches that of any node on which any of the
@@ -1113,7 +1118,7 @@ spec:
                             x-kubernetes-list-type: atomic
                           requiredDuringSchedulingIgnoredDuringExecution:
                             description: |-
-                              If the anti-affinity requirements specified by this field are not met at
+                              requiredDuringSchedulingIgnoredDuringExecution specifies that if the anti-affinity requirements specified by this field are not met at
                               scheduling time, the pod will not be scheduled onto the node.
                               If the anti-affinity requirements specified by this field cease to be met
                               at some point during pod execution (e.g. due to a pod label update), the
@@ -1131,7 +1136,7 @@ spec:
                               properties:
                                 labelSelector:
                                   description: |-
-                                    A label query over a set of resources, in this case pods.
+                                    labelSelector is a label query over a set of resources, in this case pods.
                                     If it's null, this PodAffinityTerm matches with no Pods.
                                   properties:
                                     matchExpressions:
@@ -1180,7 +1185,7 @@ spec:
                                   x-kubernetes-map-type: atomic
                                 matchLabelKeys:
                                   description: |-
-                                    MatchLabelKeys is a set of pod label keys to select which pods will
+                                    matchLabelKeys is a set of pod label keys to select which pods will
                                     be taken into consideration. The keys are used to lookup values from the
                                     incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
                                     to select the group of existing pods which pods will be taken into consideration
@@ -1194,7 +1199,7 @@ spec:
                                   x-kubernetes-list-type: atomic
                                 mismatchLabelKeys:
                                   description: |-
-                                    MismatchLabelKeys is a set of pod label keys to select which pods will
+                                    mismatchLabelKeys is a set of pod label keys to select which pods will
                                     be taken into consideration. The keys are used to lookup values from the
                                     incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
                                     to select the group of existing pods which pods will be taken into consideration
@@ -1208,7 +1213,7 @@ spec:
                                   x-kubernetes-list-type: atomic
                                 namespaceSelector:
                                   description: |-
-                                    A label query over the set of namespaces that the term applies to.
+                                    namespaceSelector is a label query over the set of namespaces that the term applies to.
                                     The term is applied to the union of the namespaces selected by this field
                                     and the ones listed in the namespaces field.
                                     null selector and null or empty namespaces list means "this pod's namespace".
@@ -1270,6 +1275,7 @@ spec:
                                   x-kubernetes-list-type: atomic
                                 topologyKey:
                                   description: |-
+                                    topologyKey is the key of the node label that the system uses to denote such a topology domain.
                                     This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
                                     the labelSelector in the specified namespaces, where co-located is defined as running on a node
                                     whose value of the label with key topologyKey matches that of any node on which any of the
@@ -1296,7 +1302,7 @@ spec:
                         name:
                           default: ""
                           description: |-
-                            Name of the referent.
+                            name of the referent.
                             This field is effectively required, but due to backwards compatibility is
                             allowed to be empty. Instances of this type with an empty value here are
                             almost certainly wrong.
@@ -1345,7 +1351,7 @@ spec:
                         type: object
                       fsGroup:
                         description: |-
-                          A special supplemental group that applies to all containers in a pod.
+                          fsGroup is a special supplemental group that applies to all containers in a pod.
                           Some volume types allow the Kubelet to change the ownership of that volume
                           to be owned by the pod:
 
@@ -1369,7 +1375,7 @@ spec:
                         type: string
                       runAsGroup:
                         description: |-
-                          The GID to run the entrypoint of the container process.
+                          runAsGroup is the GID to run the entrypoint of the container process.
                           Uses runtime default if unset.
                           May also be set in SecurityContext.  If set in both SecurityContext and
                           PodSecurityContext, the value specified in SecurityContext takes precedence
@@ -1379,7 +1385,7 @@ spec:
                         type: integer
                       runAsNonRoot:
                         description: |-
-                          Indicates that the container must run as a non-root user.
+                          runAsNonRoot indicates that the container must run as a non-root user.
                           If true, the Kubelet will validate the image at runtime to ensure that it
                           does not run as UID 0 (root) and fail to start the container if it does.
                           If unset or false, no such validation will be performed.
@@ -1388,7 +1394,7 @@ spec:
                         type: boolean
                       runAsUser:
                         description: |-
-                          The UID to run the entrypoint of the container process.
+                          runAsUser is the UID to run the entrypoint of the container process.
                           Defaults to user specified in image metadata if unspecified.
                           May also be set in SecurityContext.  If set in both SecurityContext and
                           PodSecurityContext, the value specified in SecurityContext takes precedence
@@ -1421,7 +1427,7 @@ spec:
                         type: string
                       seLinuxOptions:
                         description: |-
-                          The SELinux context to be applied to all containers.
+                          seLinuxOptions is the SELinux context to be applied to all containers.
                           If unspecified, the container runtime will allocate a random SELinux context for each
                           container.  May also be set in SecurityContext.  If set in
                           both SecurityContext and PodSecurityContext, the value specified in SecurityContext
@@ -1429,25 +1435,25 @@ spec:
                           Note that this field cannot be set when spec.os.name is windows.
                         properties:
                           level:
-                            description: Level is SELinux level label that applies
+                            description: level is SELinux level label that applies
                               to the container.
                             type: string
                           role:
-                            description: Role is a SELinux role label that applies
+                            description: role is a SELinux role label that applies
                               to the container.
                             type: string
                           type:
-                            description: Type is a SELinux type label that applies
+                            description: type is a SELinux type label that applies
                               to the container.
                             type: string
                           user:
-                            description: User is a SELinux user label that applies
+                            description: user is a SELinux user label that applies
                               to the container.
                             type: string
                         type: object
                       seccompProfile:
                         description: |-
-                          The seccomp options to use by the containers in this pod.
+                          seccompProfile is the seccomp options to use by the containers in this pod.
                           Note that this field cannot be set when spec.os.name is windows.
                         properties:
                           localhostProfile:
@@ -1457,6 +1463,59 @@ spec:
                               Must be a descending path, relative to the kubelet's configured seccomp profile location.
                               Must be set if type is "Localhost". Must NOT be set for any other type.
                             type: string
+                          oci:
+                            description: |-
+                              oci specifies a seccomp profile stored as an artifact in an OCI registry.
+                              The container runtime merges the profile with a base profile, so the
+                              effective profile permits an operation only if both permit it.
+                              Must be set if type is "OCI". Must NOT be set for any other type.
+                              This is an alpha field and requires enabling the SecurityProfileOCI feature gate.
+                            properties:
+                              baseProfile:
+                                description: |-
+                                  baseProfile optionally specifies the base profile that the container
+                                  runtime merges with the OCI profile. The effective profile permits an
+                                  operation only if both permit it. When omitted, the container runtime
+                                  default profile is the base; a Localhost base profile takes its place.
+                                properties:
+                                  localhostProfile:
+                                    description: |-
+                                      localhostProfile indicates a base profile defined in a file on the node
+                                      should be used. The profile must be preconfigured on the node to work.
+                                      Must be a non-empty descending path, relative to the kubelet's configured seccomp profile location,
+                                      of at most 4096 characters.
+                                      Must be set if type is "Localhost". Must NOT be set for any other type.
+                                    type: string
+                                  type:
+                                    description: |-
+                                      type indicates which kind of base profile will be applied.
+                                      Valid options are:
+
+                                      Localhost - a profile defined in a file on the node should be used.
+                                      RuntimeDefault - the container runtime default profile should be used.
+                                    enum:
+                                    - Localhost
+                                    - RuntimeDefault
+                                    minLength: 1
+                                    type: string
+                                required:
+                                - type
+                                type: object
+                              ref:
+                                description: |-
+                                  ref is the OCI reference of the profile.
+                                  It must be a digest-pinned reference in canonical form,
+                                  registry/repository@<algorithm>:<digest>, with the registry spelled out
+                                  (for example docker.io/library/profile, not profile or docker.io/profile).
+                                  Tags are rejected. The digest algorithm must be sha256, sha384, or sha512.
+                                  The maximum length is 1024 characters.
+                                  Pull secrets are assembled in the same way as for the container image by
+                                  looking up node credentials, service account image pull secrets, and pod spec image pull secrets.
+                                minLength: 1
+                                type: string
+                            required:
+                            - ref
+                            type: object
                           type:
                             description: |-
                               type indicates which kind of seccomp profile will be applied.
@@ -1465,13 +1524,17 @@ spec:
                               Localhost - a profile defined in a file on the node should be used.
                               RuntimeDefault - the container runtime default profile should be used.
                               Unconfined - no profile should be applied.
+                              OCI - a profile pulled from an OCI registry should be used, merged with a
+                              base profile (see oci.baseProfile). Privileged containers cannot use it,
+                              whether it is set on the container or inherited from the pod. This is an
+                              alpha value and requires enabling the SecurityProfileOCI feature gate.
                             type: string
                         required:
                         - type
                         type: object
                       supplementalGroups:
                         description: |-
-                          A list of groups applied to the first process run in each container, in
+                          supplementalGroups is a list of groups applied to the first process run in each container, in
                           addition to the container's primary GID and fsGroup (if specified).  If
                           the SupplementalGroupsPolicy feature is enabled, the
                           supplementalGroupsPolicy field determines whether these are in addition
@@ -1487,25 +1550,24 @@ spec:
                         x-kubernetes-list-type: atomic
                       supplementalGroupsPolicy:
                         description: |-
-                          Defines how supplemental groups of the first container processes are calculated.
+                          supplementalGroupsPolicy defines how supplemental groups of the first container processes are calculated.
                           Valid values are "Merge" and "Strict". If not specified, "Merge" is used.
-                          (Alpha) Using the field requires the SupplementalGroupsPolicy feature gate to be enabled
-                          and the container runtime must implement support for this feature.
+                          The container runtime must implement support for this feature.
                           Note that this field cannot be set when spec.os.name is windows.
                         type: string
                       sysctls:
                         description: |-
-                          Sysctls hold a list of namespaced sysctls used for the pod. Pods with unsupported
+                          sysctls hold a list of namespaced sysctls used for the pod. Pods with unsupported
                           sysctls (by the container runtime) might fail to launch.
                           Note that this field cannot be set when spec.os.name is windows.
                         items:
                           description: Sysctl defines a kernel parameter to be set
                           properties:
                             name:
-                              description: Name of a property to set
+                              description: name of a property to set
                               type: string
                             value:
-                              description: Value of a property to set
+                              description: value of a property to set
                               type: string
                           required:
                           - name
@@ -1515,31 +1577,31 @@ spec:
                         x-kubernetes-list-type: atomic
                       windowsOptions:
                         description: |-
-                          The Windows specific settings applied to all containers.
+                          windowsOptions is the Windows specific settings applied to all containers.
                           If unspecified, the options within a container's SecurityContext will be used.
                           If set in both SecurityContext and PodSecurityContext, the value specified in SecurityContext takes precedence.
                           Note that this field cannot be set when spec.os.name is linux.
                         properties:
                           gmsaCredentialSpec:
                             description: |-
-                              GMSACredentialSpec is where the GMSA admission webhook
+                              gmsaCredentialSpec is where the GMSA admission webhook
                               (https://github.com/kubernetes-sigs/windows-gmsa) inlines the contents of the
                               GMSA credential spec named by the GMSACredentialSpecName field.
                             type: string
                           gmsaCredentialSpecName:
-                            description: GMSACredentialSpecName is the name of the
+                            description: gmsaCredentialSpecName is the name of the
                               GMSA credential spec to use.
                             type: string
                           hostProcess:
                             description: |-
-                              HostProcess determines if a container should be run as a 'Host Process' container.
+                              hostProcess determines if a container should be run as a 'Host Process' container.
                               All of a Pod's containers must have the same effective HostProcess value
                               (it is not allowed to have a mix of HostProcess containers and non-HostProcess containers).
                               In addition, if HostProcess is true then HostNetwork must also be set to true.
                             type: boolean
                           runAsUserName:
                             description: |-
-                              The UserName in Windows to run the entrypoint of the container process.
+                              runAsUserName is the UserName in Windows to run the entrypoint of the container process.
                               Defaults to the user specified in image metadata if unspecified.
                               May also be set in PodSecurityContext. If set in both SecurityContext and
                               PodSecurityContext, the value specified in SecurityContext takes precedence.
@@ -1554,17 +1616,17 @@ spec:
                       properties:
                         effect:
                           description: |-
-                            Effect indicates the taint effect to match. Empty means match all taint effects.
+                            effect indicates the taint effect to match. Empty means match all taint effects.
                             When specified, allowed values are NoSchedule, PreferNoSchedule and NoExecute.
                           type: string
                         key:
                           description: |-
-                            Key is the taint key that the toleration applies to. Empty means match all taint keys.
+                            key is the taint key that the toleration applies to. Empty means match all taint keys.
                             If the key is empty, operator must be Exists; this combination means to match all values and all keys.
                           type: string
                         operator:
                           description: |-
-                            Operator represents a key's relationship to the value.
+                            operator represents a key's relationship to the value.
                             Valid operators are Exists, Equal, Lt, and Gt. Defaults to Equal.
                             Exists is equivalent to wildcard for value, so that a pod can
                             tolerate all taints of a particular category.
@@ -1572,7 +1634,7 @@ spec:
                           type: string
                         tolerationSeconds:
                           description: |-
-                            TolerationSeconds represents the period of time the toleration (which must be
+                            tolerationSeconds represents the period of time the toleration (which must be
                             of effect NoExecute, otherwise this field is ignored) tolerates the taint. By default,
                             it is not set, which means tolerate the taint forever (do not evict). Zero and
                             negative values will be treated as 0 (evict immediately) by the system.
@@ -1580,7 +1642,7 @@ spec:
                           type: integer
                         value:
                           description: |-
-                            Value is the taint value the toleration matches to.
+                            value is the taint value the toleration matches to.
                             If the operator is Exists, the value should be empty, otherwise just a regular string.
                           type: string
                       type: object
@@ -1648,11 +1710,8 @@ spec:
                 properties:
                   claims:
                     description: |-
-                      Claims lists the names of resources, defined in spec.resourceClaims,
+                      claims lists the names of resources, defined in spec.resourceClaims,
                       that are used by this container.
-
-                      This field depends on the
-                      DynamicResourceAllocation feature gate.
 
                       This field is immutable. It can only be set for containers.
                     items:
@@ -1660,13 +1719,13 @@ spec:
                       properties:
                         name:
                           description: |-
-                            Name must match the name of one entry in pod.spec.resourceClaims of
+                            name must match the name of one entry in pod.spec.resourceClaims of
                             the Pod where this field is used. It makes that resource available
                             inside a container.
                           type: string
                         request:
                           description: |-
-                            Request is the name chosen for a request in the referenced claim.
+                            request is the name chosen for a request in the referenced claim.
                             If empty, everything from the claim is made available, otherwise
                             only the result of this request.
                           type: string
@@ -1685,8 +1744,12 @@ spec:
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
                     description: |-
-                      Limits describes the maximum amount of compute resources allowed.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                      limits describes the maximum amount of compute resources allowed.
+                      For kubelet cgroup enforcement:
+                      - cpu and memory: a limit of 0 is treated the same as an unspecified limit. If
+                        neither the container nor the pod specifies a limit, the resource is not limited.
+                      - hugepages: an unspecified limit is treated the same as a limit of 0.
+                      More details: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
                     type: object
                   requests:
                     additionalProperties:
@@ -1696,7 +1759,7 @@ spec:
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
                     description: |-
-                      Requests describes the minimum amount of compute resources required.
+                      requests describes the minimum amount of compute resources required.
                       If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
                       otherwise to an implementation-defined value. Requests cannot exceed Limits.
                       More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
@@ -2072,6 +2135,7 @@ spec:
                       format: date-time
                       type: string
                     message:
+                      default: ""
                       description: |-
                         message is a human readable message indicating details about the transition.
                         This may be an empty string.
@@ -2110,7 +2174,6 @@ spec:
                       type: string
                   required:
                   - lastTransitionTime
-                  - message
                   - reason
                   - status
                   - type

@@ -106,6 +106,8 @@ type Spec struct {
 	// +kubebuilder:validation:MaxItems=100
 	Databases []Database `json:"databases,omitempty"`
 
+	//lint:ignore SA1019 controller-gen 0.23 describes the successor in k8s.io/apiextensions-api as an object, which would refuse all values.
+
 	// Server parameters, as strings, numbers or booleans.
 	// +kubebuilder:validation:MaxProperties=500
 	Parameters map[string]extensionsv1.JSON `json:"parameters,omitempty"`

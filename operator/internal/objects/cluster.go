@@ -122,7 +122,7 @@ func Budget(c *api.Cluster, members int, staysDown bool) *policyv1.PodDisruption
 		policy = policyv1.AlwaysAllow
 	}
 	return &policyv1.PodDisruptionBudget{ObjectMeta: Meta(c, Member), Spec: policyv1.PodDisruptionBudgetSpec{
-		Selector: Members(c), MinAvailable: new(intstr.FromInt(max(members-1, 0))), UnhealthyPodEvictionPolicy: &policy,
+		Selector: Members(c), MinAvailable: new(intstr.FromInt32(int32(max(members-1, 0)))), UnhealthyPodEvictionPolicy: &policy,
 	}}
 }
 

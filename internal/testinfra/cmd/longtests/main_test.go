@@ -25,7 +25,7 @@ func TestRunReportsEachOutcome(t *testing.T) {
 	testkit.Must(t, os.CopyFS(root+"/a", os.DirFS("testdata")))
 	testkit.Must(t, os.Mkdir(root+"/broken", 0o755))
 	for name, text := range map[string]string{
-		"go.mod":           "module " + rootModule + "\n\ngo 1.26\n",
+		"go.mod":           "module " + rootModule + "\n\ngo 1.27\n",
 		"broken/b_test.go": "package b\nimport \"testing\"\nfunc TestB(*testing.T) { absent() }",
 		"list":             "[good]\na TestParts/good\n[absent]\na TestAbsent\na TestParts/gone\n[hang]\na TestHang -hang\n",
 	} {

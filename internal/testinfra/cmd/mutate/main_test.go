@@ -20,7 +20,7 @@ func TestMeasureReportsWhatTheTestsMiss(t *testing.T) {
 		only: *regexp.MustCompile(""), run: *regexp.MustCompile(""), skip: *regexp.MustCompile("^$"), slowest: time.Minute,
 	}
 	err := os.CopyFS(o.root, fstest.MapFS{
-		"go.mod":     {Data: []byte("module m\ngo 1.26\n")},
+		"go.mod":     {Data: []byte("module m\ngo 1.27\n")},
 		"dcs/dcs.go": {Data: []byte("package dcs\ntype Cond struct{ Key string }\n")},
 		"p/p.go": {Data: []byte(`package p
 import "m/dcs"
