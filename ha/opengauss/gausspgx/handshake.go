@@ -89,7 +89,9 @@ func (h *handshake) run() ([]byte, error) {
 			if h.state != whileReady {
 				err = &ChallengeError{Problem: "received ReadyForQuery before authentication completed"}
 			}
-		case 'N', 'v': // a notice, or PostgreSQL negotiating an older minor version
+		case 'v':
+			h.negotiated(body)
+		case 'N': // a notice
 		case 'S', 'K':
 			if h.state != whileReady {
 				err = &ChallengeError{Problem: fmt.Sprintf("unexpected message %q before authentication completed", kind)}
@@ -125,6 +127,20 @@ func (h *handshake) start() error {
 		return fmt.Errorf("gausspgx: startup message: %w", err)
 	}
 	return h.send(packet)
+}
+
+// negotiated handles PostgreSQL's offer of an older version than this package's. pgx rejects an offer above its own
+// request, such as 3.2 from PostgreSQL 18, so it receives only those that the server would have sent to it.
+// Protocol 3.2 differs only in the length of the cancel key, which pgx takes from the message.
+func (h *handshake) negotiated(body []byte) {
+	requested := uint32(pgproto3.ProtocolVersion32)
+	if h.cfg.MaxProtocolVersion == "" || h.cfg.MaxProtocolVersion == "3.0" {
+		requested = pgproto3.ProtocolVersion30
+	}
+	var offer pgproto3.NegotiateProtocolVersion
+	if offer.Decode(body) == nil && offer.NewestMinorProtocol >= requested {
+		h.dropLast(body)
+	}
 }
 
 // request handles one authentication ('R') message. It reports whether pgx must handle the rest of

@@ -215,27 +215,59 @@ func TestServerErrors(t *testing.T) {
 // TestOtherProtocolsAreRejected connects to servers that speak other protocols.
 func TestOtherProtocolsAreRejected(t *testing.T) {
 	for _, text := range []string{"HTTP/1.1 400 Bad Request\r\n\r\n", "Ecould not fork new process\n\x00", "R\x00\x00\x00\x01", "Z\x00\x00\x00\x05I", "S\x00\x00\x00\x06a\x00"} {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		done := make(chan struct{})
-		go func() {
-			defer close(done)
-			if conn, err := listener.Accept(); err == nil {
-				conn.Write([]byte(text))
-				drain(conn)
-				conn.Close()
-			}
-		}()
-		port := listener.Addr().(*net.TCPAddr).Port
-		err = connect(t.Context(), t, fmt.Sprintf("host=127.0.0.1 port=%d user=u password=p sslmode=disable", port), gausspgx.Options{})
+		err := connect(t.Context(), t, serveText(t, text), gausspgx.Options{})
 		if !errors.Is(err, gausspgx.ErrChallenge) {
 			t.Errorf("login to a server that sends %q = %v, want ErrChallenge", text, err)
 		}
-		<-done
-		listener.Close()
 	}
+}
+
+// PostgreSQL responds to protocol 3.51 with its own newest version, whichever version pgx has requested.
+func TestVersionsThatPostgreSQLOffers(t *testing.T) {
+	const offer30, offer32 = "v\x00\x00\x00\x0c\x00\x03\x00\x00\x00\x00\x00\x00", "v\x00\x00\x00\x0c\x00\x03\x00\x02\x00\x00\x00\x00"
+	const trusted = "R\x00\x00\x00\x08\x00\x00\x00\x00Z\x00\x00\x00\x05I"
+	for _, test := range []struct {
+		name, offer, params string
+		accepted            bool
+	}{
+		{"3.0", offer30, "", true},
+		{"3.2", offer32, "", true},
+		{"3.0 although 3.2 is requested", offer30, "max_protocol_version=3.2", true},
+		{"3.0 although 3.2 is required", offer30, "min_protocol_version=3.2", false},
+		{"3.2 as required", offer32, "min_protocol_version=3.2", true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			conn, err := gausspgx.Connect(t.Context(), serveText(t, test.offer+trusted)+" "+test.params)
+			if err == nil {
+				defer conn.Close(t.Context())
+			}
+			if (err == nil) != test.accepted {
+				t.Errorf("login = %v; want success: %t", err, test.accepted)
+			}
+		})
+	}
+}
+
+// serveText sends a text to the first client, and returns the connection string.
+func serveText(t *testing.T, text string) string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		if conn, err := listener.Accept(); err == nil {
+			conn.Write([]byte(text))
+			drain(conn)
+			conn.Close()
+		}
+	}()
+	t.Cleanup(func() {
+		listener.Close()
+		<-done
+	})
+	return fmt.Sprintf("host=127.0.0.1 port=%d user=u password=p sslmode=disable", listener.Addr().(*net.TCPAddr).Port)
 }
 
 func TestLoginRespectsTheContext(t *testing.T) {
