@@ -175,7 +175,8 @@ func (c *cluster) try(h *host, args ...string) (output string, exitCode int) {
 
 // hasFlag reports whether the command with the given arguments has a flag.
 func (c *cluster) hasFlag(args []string, flag string) bool {
-	return strings.Contains(c.MustRun(exec.Command(c.Program, append(slices.Clip(args), "--help")...)), " "+flag+" ")
+	help := c.MustRun(exec.Command(c.Program, append(slices.Clip(args), "--help")...))
+	return strings.Contains(help, " "+flag+" ") || strings.Contains(help, " "+flag+"[=")
 }
 
 // confirmed returns the arguments with the answer to the command's question.
