@@ -222,7 +222,7 @@ func TestOtherProtocolsAreRejected(t *testing.T) {
 	}
 }
 
-// PostgreSQL responds to protocol 3.51 with its own newest version, whichever version pgx has requested.
+// Whichever version pgx has requested, PostgreSQL responds to protocol 3.51 with its own newest version.
 func TestVersionsThatPostgreSQLOffers(t *testing.T) {
 	const offer30, offer32 = "v\x00\x00\x00\x0c\x00\x03\x00\x00\x00\x00\x00\x00", "v\x00\x00\x00\x0c\x00\x03\x00\x02\x00\x00\x00\x00"
 	const trusted = "R\x00\x00\x00\x08\x00\x00\x00\x00Z\x00\x00\x00\x05I"
