@@ -16,13 +16,14 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // inOpenGaussDir changes to a new directory, which it returns.
 func inOpenGaussDir(t *testing.T) string {
 	if _, err := user.Lookup("omm"); err != nil && os.Getuid() == 0 {
-		t.Skipf("needs the user omm when run as root: %v", err)
+		longtest.Missing(t, "the user omm, which root needs: %v", err)
 	}
 	dir := testkit.ShortDir(t)
 	t.Chdir(dir)
