@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/sdr"
 )
 
 func TestSafeTimeNeedsEvidence(t *testing.T) {
@@ -28,5 +29,27 @@ func TestStateShowsBlockedCommitsAndStoppedServers(t *testing.T) {
 	}}, time.Now())
 	if !st.Writable || st.Blocked != "no standby" || st.Members[0].Stopped || !st.Members[1].Stopped {
 		t.Errorf("state = %+v, want it writable but blocked, and m2 stopped", st)
+	}
+}
+
+// A main standby reports its connection before its new timeline.
+func TestSiteFollowsOnlyAsAStandbySite(t *testing.T) {
+	for _, test := range []struct {
+		keepWrites bool
+		timeline   uint32
+		want       sdr.Role
+	}{{true, 2, sdr.RoleYielded}, {true, 3, sdr.RoleStandby}, {false, 2, sdr.RoleStandby}} {
+		north := ha.Source{Cluster: "north", Addresses: []string{"a"}}
+		following := ha.Following{Source: north, End: 100, Timeline: 2, KeepWrites: test.keepWrites}
+		st := &ha.ClusterStatus{
+			Primary: "m1",
+			Source:  &ha.SourceReport{Following: following, Main: "m1", Streams: true, Has: 100, Status: ha.SourceStatus{Writable: true}},
+			Members: []ha.MemberReport{{Name: "m1", Alive: true, Status: ha.MemberStatus{Streaming: true, Timeline: test.timeline}}},
+		}
+		role := stateOf(st, time.Now()).Role
+		_, _, missing := countStreaming(st, "north")
+		if role != test.want || (missing == "") != (role == sdr.RoleStandby) {
+			t.Errorf("%+v: the role is %q, and the step lacks %q; want it complete only for a standby site", test, role, missing)
+		}
 	}
 }

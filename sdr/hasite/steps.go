@@ -166,6 +166,8 @@ func countStreaming(st *ha.ClusterStatus, source string) (have, of int, why stri
 		return have, of, st.Cluster + " does not follow " + source
 	case f.Main == "" || !f.Streams || !f.Status.Writable:
 		return have, of, "it is not streaming from the primary of " + source
+	case f.KeepsWrites(timeline): // the site still counts as stepped down, and the next task would be refused
+		return have, of, "it has not received WAL from the primary of " + source + " yet"
 	case have < of:
 		return have, of, fmt.Sprintf("%d of %d servers are streaming", have, of)
 	}
