@@ -63,6 +63,11 @@ func (l *lab) startPooler(n int, oldNew ...string) *pooler {
 	return p
 }
 
+// startPoolerForAnyDatabase starts the pair with the number 0, and the entry "*".
+func (l *lab) startPoolerForAnyDatabase() *pooler {
+	return l.startPooler(0, "[pgbouncer]\n", "* = host=127.0.0.1 port=5010 dbname=orders\n[pgbouncer]\n")
+}
+
 func (p *pooler) address() string { return "127.0.0.1:" + p.port }
 
 // startBouncer applies the replacements in oldNew to the manual's configuration.
@@ -172,7 +177,7 @@ func TestPgBouncerRecipe(t *testing.T) {
 
 func (l *lab) followPgBouncerRecipe() {
 	l.startPooledMembers("drainTimeout: 6s\n")
-	faulty := l.startPooler(0, "[pgbouncer]\n", "* = host=127.0.0.1 port=5010 dbname=orders\n[pgbouncer]\n")
+	faulty := l.startPoolerForAnyDatabase()
 	sound := l.startPooler(1)
 	affected, bystander := faulty.startWriter(), sound.startWriter()
 	verify := func(after string, spared ...*fixture.Writer) {
@@ -254,6 +259,7 @@ func (p *pooler) writeDuring(interruptsLogin bool, fault func()) {
 	}
 }
 
+// changeWithLongTransaction needs the pooler from startPoolerForAnyDatabase.
 func (l *lab) changeWithLongTransaction(p *pooler) {
 	l.replicating(l.Hosts...)
 	primary, spared, ended := l.awaitFullRedundancy(), p.begin(), p.begin()

@@ -234,7 +234,7 @@ func (l *lab) startPooledPostgres() (first *pooler, clients []strictClient, upgr
 // startPooledOpenGauss is like startPooledPostgres, with one application. TestUpgradeOpenGaussCatalogs has the upgrades.
 func (l *lab) startPooledOpenGauss() (*pooler, []strictClient, map[int]func()) {
 	l.startPooledMembers(patientDrain)
-	p := l.startPooler(0)
+	p := l.startPoolerForAnyDatabase()
 	clients := []strictClient{l.startPgbench(p, "simple", "-Msimple")}
 	l.changeWithLongTransaction(p)
 	return p, clients, nil
