@@ -136,6 +136,9 @@ func runProcess(text string) error {
 }
 
 // resume replaces this process with a new one. Writes are blocked, and the supervisor would notice an exit only at its next check.
+//
+// The directory is not locked meanwhile, because a threaded process keeps its locks across an exec only since Linux 5.11. The
+// supervisor must not start another node then: that node would take the lock, and wait for the voter that is off.
 func (l launch) resume(r *removal) error {
 	l.Resumes, l.Restarted = r, true
 	text, err := json.Marshal(l)

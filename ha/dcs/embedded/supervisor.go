@@ -64,7 +64,7 @@ type supervisor struct {
 	child     int   // PID of the child process; 0 after it has been reaped
 	logOffset int64 // where the child's output begins in the log
 	started   time.Time
-	known     int // PID of the last process whose configuration fingerprint was checked
+	known     processID // the last process whose configuration fingerprint was checked
 	responded time.Time
 	served    bool // the node was running etcd when it last answered
 	lastError string
@@ -99,7 +99,7 @@ func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger
 			s.report(err)
 			break
 		}
-		if s.child == 0 && s.known != 0 { // the node was already running, so the manager does not wait for it
+		if s.child == 0 && s.known.pid != 0 { // the node was already running, so the manager does not wait for it
 			break
 		}
 	}
@@ -196,10 +196,13 @@ func (s *supervisor) check(ctx context.Context) error {
 		if failure != nil || err != nil || s.child != 0 || time.Since(s.started) < time.Second {
 			return cmp.Or(failure, err)
 		}
+		if s.known.isAlive() {
+			return nil // see launch.resume
+		}
 		return s.spawn()
 	}
-	if pid != s.known {
-		s.known, s.responded = pid, time.Now()
+	if pid != s.known.pid {
+		s.known, s.responded = identify(pid), time.Now()
 		if pid != s.child {
 			s.adopt(ctx, pid, fingerprint)
 		}
