@@ -264,12 +264,17 @@ func (d *database) archived() (target time.Time, rows []int64) {
 	if d.isOpenGauss() {
 		name = "pg_xlogfile_name(pg_switch_xlog())"
 	}
-	segment := d.value(d.writes(), "SELECT "+name)
+	d.awaitArchivedFile(d.value(d.writes(), "SELECT "+name))
+	return target, rows
+}
+
+// awaitArchivedFile waits until the archive has a file that matches a pattern of the shell.
+func (d *database) awaitArchivedFile(pattern string) {
+	d.Helper()
 	d.await(time.Minute, func() error {
-		_, err := d.try("", "kubectl", "-n", d.namespace, "exec", d.primary().Name, "-c", objects.DatabaseContainer, "--", "sh", "-c", "ls /backups/orders/*/wal/"+segment+".gz")
+		_, err := d.try("", "kubectl", "-n", d.namespace, "exec", d.primary().Name, "-c", objects.DatabaseContainer, "--", "sh", "-c", "ls /backups/orders/*/wal/"+pattern+".gz")
 		return err
 	})
-	return target, rows
 }
 
 // restore creates a second cluster from the backups of the first, at a point in time.

@@ -57,14 +57,19 @@ func (d *database) awaitDegraded() {
 }
 
 // cutOffNode also checks that the former primary acknowledges nothing to a client on its own node, and
-// that it leaves the read Service.
+// that it leaves the read Service. On openGauss, it archives a segment that its successor must replace.
 func cutOffNode(d *database) {
 	primary := d.primary()
 	cfg, err := pgx.ParseConfig(adminDSN(primary.Status.PodIP))
 	d.must(err)
 	conn := d.connectFrom(primary.Spec.NodeName, cfg)
 	defer conn.Close(d.Context())
+	forksArchive := d.isOpenGauss()
 	d.must(d.lab.CutOff(d.Context(), primary.Spec.NodeName))
+	if forksArchive {
+		_, err := conn.Exec(d.Context(), "SELECT pg_switch_xlog()")
+		d.must(err)
+	}
 	d.awaitFailover(primary)
 	ctx, cancel := context.WithTimeout(d.Context(), 2*time.Second)
 	defer cancel()
@@ -75,6 +80,10 @@ func cutOffNode(d *database) {
 	d.expect(reads, "SELECT pg_is_in_recovery()", "t")
 	d.awaitDegraded()
 	d.must(d.lab.Reconnect(d.Context(), primary.Spec.NodeName))
+	if forksArchive {
+		d.awaitArchivedFile(d.value(d.writes(), "SELECT pg_xlogfile_name(pg_switch_xlog())"))
+		d.awaitArchivedFile("*.replaced-*")
+	}
 }
 
 func drain(d *database) {

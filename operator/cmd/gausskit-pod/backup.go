@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"time"
 
 	"github.com/gausskit/gausskit/operator/internal/endpoints"
@@ -34,7 +35,28 @@ func archive(_ context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	return database.Archive(o.args[0], o.args[1])
+	term, err := o.primaryTerm(o.args[0], o.args[1])
+	if err != nil {
+		return err
+	}
+	return database.Archive(o.args[0], o.args[1], term)
+}
+
+// primaryTerm returns the term of an openGauss primary that archives a file. Only a primary's server archives the files in its
+// WAL directory. A manager passes copies, also on a standby, whose term can be from a failed promotion.
+func (o options) primaryTerm(path, name string) (repository.Term, error) {
+	dataDir := filepath.Dir(o.idFile)
+	byServer := isSameFile(path, filepath.Join(dataDir, "pg_xlog", name))
+	if !o.isOpenGauss() || (!byServer && os.Getenv("GAUSSKIT_ON_PRIMARY") != "true") {
+		return repository.NoTerm, nil
+	}
+	return repository.ReadTerm(dataDir)
+}
+
+func isSameFile(a, b string) bool {
+	first, firstErr := os.Stat(a)
+	second, secondErr := os.Stat(b)
+	return firstErr == nil && secondErr == nil && os.SameFile(first, second)
 }
 
 // fetch is the restore_command. Its arguments are %f and %p. Without -repository it reads the archive

@@ -127,7 +127,7 @@ func lastInRepository(ctx context.Context, memberFile string) (last time.Time, e
 
 func tryArchive(dir string) error {
 	scratch := filepath.Join(dir, ".probe")
-	return errors.Join(repository.Database(scratch).Archive("/etc/passwd", "file"), os.RemoveAll(scratch))
+	return errors.Join(repository.Database(scratch).Archive("/etc/passwd", "file", repository.NoTerm), os.RemoveAll(scratch))
 }
 
 func majorVersion(ctx context.Context, o options) (string, error) {

@@ -284,10 +284,12 @@ func addBackups(cfg *member.Config, c *api.Cluster) {
 	// These must not name the data directory, which the other commands do to show that they read the restore ID.
 	cfg.BackupVerify = member.BackupVerify{Run: []string{podfs.Helper, "restore", repository}, WALCommand: podfs.Helper + " fetch " + repository + " %f %p"}
 	cfg.Server.Parameters["archive_mode"] = "on"
-	cfg.Server.Parameters["archive_command"] = strings.Join(command("archive", "%p", "%f"), " ")
-	if c.Spec.Engine == api.PostgreSQL {
-		cfg.Server.Parameters["restore_command"] = strings.Join(command("fetch", "%f", "%p"), " ")
+	if c.Spec.Engine == api.OpenGauss {
+		cfg.Server.Parameters["archive_command"] = strings.Join(command("archive", "-engine="+c.Spec.Engine, "%p", "%f"), " ")
+		return
 	}
+	cfg.Server.Parameters["archive_command"] = strings.Join(command("archive", "%p", "%f"), " ")
+	cfg.Server.Parameters["restore_command"] = strings.Join(command("fetch", "%f", "%p"), " ")
 }
 
 // hostNames returns the DNS names of one of a cluster's Services.

@@ -41,7 +41,7 @@ func TestEachDatabaseHasItsOwnDirectory(t *testing.T) {
 	}
 }
 
-func TestArchiveNeverReplacesASegment(t *testing.T) {
+func TestArchiveWithoutTermsReplacesNoSegment(t *testing.T) {
 	const name = "000000010000000000000001"
 	dir := t.TempDir()
 	d, fetched := repository.Database(filepath.Join(dir, "a/b")), filepath.Join(dir, "fetched")
@@ -49,10 +49,10 @@ func TestArchiveNeverReplacesASegment(t *testing.T) {
 		t.Errorf("Fetch from an empty archive = %v, want ErrNotArchived", err)
 	}
 	first := write(t, filepath.Join(dir, "first"), strings.Repeat("one", 10_000))
-	if err := errors.Join(d.Archive(first, name), d.Archive(first, name)); err != nil {
+	if err := errors.Join(d.Archive(first, name, repository.NoTerm), d.Archive(first, name, repository.NoTerm)); err != nil {
 		t.Fatalf("archiving the same contents twice = %v, want success", err)
 	}
-	if err := d.Archive(write(t, filepath.Join(dir, "second"), "two"), name); err == nil {
+	if err := d.Archive(write(t, filepath.Join(dir, "second"), "two"), name, repository.NoTerm); err == nil {
 		t.Error("archiving other contents under the same name succeeded, want an error")
 	}
 	err := d.Fetch(name, fetched)
@@ -79,7 +79,7 @@ func TestUnusedPagesDoNotMakeSegmentsDiffer(t *testing.T) {
 		{"the first version", "\x74\xd0\x04\x04\x01", true}, {"a page of zeros", "", true},
 		{"the rest of a record", "\x74\xd0\x05\x05\x01", false}, {"another record", strings.Repeat("\x04", 25), false},
 	} {
-		if err := d.Archive(write(t, filepath.Join(dir, "segment"), strings.Repeat(records, 9)+page(c.last)), "name"); (err == nil) != c.want {
+		if err := d.Archive(write(t, filepath.Join(dir, "segment"), strings.Repeat(records, 9)+page(c.last)), "name", repository.NoTerm); (err == nil) != c.want {
 			t.Errorf("Archive of a segment that ends with %s = %v, want success = %v", c.name, err, c.want)
 		}
 	}
@@ -98,7 +98,7 @@ func TestPruneKeepsWhatTheRemainingBackupsNeed(t *testing.T) {
 	interrupted := write(t, filepath.Join(string(d), "base/.partial-20260302T000000.000Z/base.tar"), "x")
 	archived := map[string]time.Time{"old": day(1), "00000002.history": day(0), "just-before": day(2).Add(-time.Minute), "new": day(3)}
 	for name, at := range archived {
-		if err := errors.Join(d.Archive(interrupted, name), os.Chtimes(filepath.Join(string(d), "wal", name+".gz"), at, at)); err != nil {
+		if err := errors.Join(d.Archive(interrupted, name, repository.NoTerm), os.Chtimes(filepath.Join(string(d), "wal", name+".gz"), at, at)); err != nil {
 			t.Fatal(err)
 		}
 	}

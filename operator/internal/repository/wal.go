@@ -25,16 +25,19 @@ func (d Database) walFile(name string) string {
 }
 
 // Archive stores a WAL file. It succeeds if the archive already has the same contents under that name,
-// as after a failover, and never replaces different contents.
-func (d Database) Archive(path, name string) error {
-	if err := d.archive(path, name); err != nil {
+// as after a failover. It replaces different contents only if they are from an earlier [Term].
+func (d Database) Archive(path, name string, term Term) error {
+	if err := d.archive(path, name, term); err != nil {
 		return fmt.Errorf("archive %s: %w", name, err)
 	}
 	return nil
 }
 
-func (d Database) archive(path, name string) error {
+func (d Database) archive(path, name string, term Term) error {
 	if err := createDir(d.walDir()); err != nil {
+		return err
+	}
+	if err := d.recordTerm(term); err != nil {
 		return err
 	}
 	source, err := os.Open(path)
@@ -49,23 +52,44 @@ func (d Database) archive(path, name string) error {
 	defer os.Remove(temporary.Name())
 	sum := newDigest()
 	packed, _ := gzip.NewWriterLevel(temporary, gzip.BestSpeed) // the level is valid
+	packed.Comment = term.stamp()
 	_, err = io.Copy(io.MultiWriter(packed, sum), source)
 	if err = errors.Join(err, packed.Close(), temporary.Chmod(0o660), temporary.Sync(), temporary.Close()); err != nil {
 		return err
 	}
 	// Unlike a rename, a link fails if the file exists.
-	if err := os.Link(temporary.Name(), d.walFile(name)); errors.Is(err, fs.ErrExist) {
-		stored := newDigest()
-		if err := d.unpack(name, stored); err != nil {
-			return err
-		}
-		if !bytes.Equal(stored.sum(), sum.sum()) {
-			return fmt.Errorf("%s exists with other contents", d.walFile(name))
-		}
-	} else if err != nil {
+	err = os.Link(temporary.Name(), d.walFile(name))
+	if errors.Is(err, fs.ErrExist) {
+		err = d.reconcile(name, temporary.Name(), sum.sum(), term)
+	}
+	if err != nil {
 		return err
 	}
 	return flush(d.walDir())
+}
+
+// reconcile decides between an archived file and a packed one of the same name, whose contents have the given digest.
+func (d Database) reconcile(name, packed string, sum []byte, term Term) error {
+	stored := newDigest()
+	storedTerm, err := d.unpack(name, stored)
+	if err != nil || bytes.Equal(stored.sum(), sum) {
+		return err
+	}
+	latest, err := d.latestTerm() // after the file was read: its writer has recorded its term by then
+	if err != nil {
+		return err
+	}
+	if !term.supersedes(storedTerm, latest) {
+		return fmt.Errorf("%s exists with other contents, and this member is not known to be a later primary than its writer", d.walFile(name))
+	}
+	kept := d.walFile(name + ".replaced-" + storedTerm.String())
+	if err := os.Link(d.walFile(name), kept); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	if err := flush(d.walDir()); err != nil {
+		return err
+	}
+	return os.Rename(packed, d.walFile(name))
 }
 
 // digest hashes a WAL file without its unused pages. After a switch of the segment, openGauss writes
@@ -105,17 +129,18 @@ func (d Database) Fetch(name, path string) error {
 	if err != nil {
 		return fmt.Errorf("fetch %s: %w", name, err)
 	}
-	if err := errors.Join(d.unpack(name, target), target.Close()); err != nil {
+	_, err = d.unpack(name, target)
+	if err := errors.Join(err, target.Close()); err != nil {
 		return fmt.Errorf("fetch %s: %w", name, errors.Join(err, os.Remove(path)))
 	}
 	return nil
 }
 
-// unpack fails for a damaged file, because gzip has a checksum.
-func (d Database) unpack(name string, to io.Writer) error {
+// unpack returns the term in which a file was archived. It fails for a damaged file, because gzip has a checksum.
+func (d Database) unpack(name string, to io.Writer) (Term, error) {
 	stored, err := os.Open(d.walFile(name))
 	if err != nil {
-		return err
+		return NoTerm, err
 	}
 	defer stored.Close()
 	contents, err := gzip.NewReader(stored)
@@ -123,7 +148,7 @@ func (d Database) unpack(name string, to io.Writer) error {
 		_, err = io.Copy(to, contents)
 	}
 	if err != nil {
-		return fmt.Errorf("unpack %s: %w", stored.Name(), err)
+		return NoTerm, fmt.Errorf("unpack %s: %w", stored.Name(), err)
 	}
-	return nil
+	return parseStamp(contents.Comment), nil
 }

@@ -73,7 +73,7 @@ func (k *Keeper) store(ctx context.Context, s Settings, path string, primary boo
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
 	defer cancel()
 	line := strings.NewReplacer("%%", "%", "%f", name, "%p", relative).Replace(s.Command)
-	env := append(slices.Clip(k.Environment), fmt.Sprint("GAUSSKIT_ON_PRIMARY=", primary)) // for the script of package repository
+	env := append(slices.Clip(k.Environment), fmt.Sprint("GAUSSKIT_ON_PRIMARY=", primary)) // for package archiver, and for the operator's helper
 	out, err := command.Cmd{Path: "/usr/bin/env", Args: strings.Fields(line), Dir: dataDir, Env: env, User: k.Account.User}.Run(ctx)
 	if err == nil {
 		return nil
