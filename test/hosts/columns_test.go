@@ -59,6 +59,7 @@ WHERE parentid = 'untidy.near_columnparts'::regclass AND relname = 'high'`) + "_
 	l.Expect(primary, 0, "done", "reinit", standby.Name, "--yes")
 	l.AwaitOutput(primary, 0, "", "status", "--check")
 	l.alterColumnTables(primary)
+	l.app.Stop() // openGauss compares each table as a whole, and therefore only without writes
 	l.Expect(primary, 0, "passed", "verify")
 }
 
