@@ -64,11 +64,14 @@ func cutOffNode(d *database) {
 	d.must(err)
 	conn := d.connectFrom(primary.Spec.NodeName, cfg)
 	defer conn.Close(d.Context())
+	otherCfg, err := pgx.ParseConfig(adminDSN(primary.Status.PodIP))
+	d.must(err)
+	other := d.connectFrom(primary.Spec.NodeName, otherCfg)
+	defer other.Close(d.Context())
 	forksArchive := d.isOpenGauss()
 	d.must(d.lab.CutOff(d.Context(), primary.Spec.NodeName))
 	if forksArchive {
-		_, err := conn.Exec(d.Context(), "SELECT pg_switch_xlog()")
-		d.must(err)
+		d.switchWithoutStandbys(other)
 	}
 	d.awaitFailover(primary)
 	ctx, cancel := context.WithTimeout(d.Context(), 2*time.Second)
@@ -83,6 +86,15 @@ func cutOffNode(d *database) {
 	if forksArchive {
 		d.awaitArchivedFile(d.value(d.writes(), "SELECT pg_xlogfile_name(pg_switch_xlog())"))
 		d.awaitArchivedFile("*.replaced-*")
+	}
+}
+
+// switchWithoutStandbys ends the WAL segment of an openGauss primary that is cut off. The call then blocks, so it is abandoned.
+func (d *database) switchWithoutStandbys(conn *pgx.Conn) {
+	ctx, cancel := context.WithTimeout(d.Context(), time.Second)
+	defer cancel()
+	if _, err := conn.Exec(ctx, "SELECT pg_switch_xlog()"); !errors.Is(err, context.DeadlineExceeded) {
+		d.must(err)
 	}
 }
 
