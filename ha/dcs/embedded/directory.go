@@ -28,13 +28,14 @@ func (d directory) path(names ...string) string {
 	return filepath.Join(append([]string{string(d)}, names...)...)
 }
 
-func (d directory) data() string      { return d.path("etcd") }
-func (d directory) previous() string  { return d.path("etcd.old") } // previous data, saved by setAside
-func (d directory) recovered() string { return d.path("etcd.new") } // recovered data, installed at the next start
-func (d directory) snapshots() string { return d.path("snapshots") }
-func (d directory) log() string       { return d.path("store.log") }
-func (d directory) peers() string     { return d.path("peers.json") } // a change since the node started
-func (d directory) lock() string      { return d.path("lock") }
+func (d directory) data() string       { return d.path("etcd") }
+func (d directory) previous() string   { return d.path("etcd.old") } // previous data, saved by setAside
+func (d directory) recovered() string  { return d.path("etcd.new") } // recovered data, installed at the next start
+func (d directory) snapshots() string  { return d.path("snapshots") }
+func (d directory) log() string        { return d.path("store.log") }
+func (d directory) peers() string      { return d.path("peers.json") } // a change since the node started
+func (d directory) lock() string       { return d.path("lock") }
+func (d directory) execRecord() string { return d.path("exec") }
 
 // identityFile is inside etcd's data directory, so that both are renamed together.
 const identityFile = "identity.json"

@@ -145,6 +145,7 @@ func (l launch) resume(r *removal) error {
 	if err != nil {
 		return err
 	}
+	_ = directory(l.Config.Dir).recordExec(identify(os.Getpid())) // a full disk must not block the takeover
 	runtime.LockOSThread()
 	priority.Reset() // the new process would keep the priority of this one thread, and leave its others as they are
 	return fmt.Errorf("cannot restart: %w", syscall.Exec("/proc/self/exe", os.Args, []string{variable + "=" + string(text)}))

@@ -196,8 +196,8 @@ func (s *supervisor) check(ctx context.Context) error {
 		if failure != nil || err != nil || s.child != 0 || time.Since(s.started) < time.Second {
 			return cmp.Or(failure, err)
 		}
-		if s.known.isAlive() {
-			return nil // see launch.resume
+		if s.runsWithoutLock() {
+			return nil
 		}
 		return s.spawn()
 	}
@@ -225,6 +225,9 @@ func (s *supervisor) check(ctx context.Context) error {
 	s.avoidPrimary(ctx, &status)
 	return nil
 }
+
+// runsWithoutLock reports whether a node exists although the directory was not locked; see launch.resume.
+func (s *supervisor) runsWithoutLock() bool { return s.known.isAlive() || s.dir.hasLiveExec() }
 
 // note remembers whether the node runs etcd.
 func (s *supervisor) note(status *control.Node) {
@@ -423,7 +426,7 @@ func (s *supervisor) Stop(ctx context.Context) error {
 	for asked := 0; ; wait.For(ctx, pollInterval) {
 		_ = s.reap() // the node is being stopped, so ignore its exit status
 		pid, _, err := s.dir.holder()
-		if err != nil || (pid == 0 && s.child == 0) {
+		if err != nil || (pid == 0 && s.child == 0 && !s.runsWithoutLock()) {
 			return err
 		}
 		if pid != 0 && pid != asked {
@@ -432,6 +435,9 @@ func (s *supervisor) Stop(ctx context.Context) error {
 		}
 		if ctx.Err() == nil {
 			continue
+		}
+		if asked == 0 && s.child == 0 {
+			return fmt.Errorf("cannot stop the store node in %s: its process is running, but has not locked the directory", s.dir)
 		}
 		if asked == 0 { // the process has not locked the directory yet
 			return syscall.Kill(s.child, syscall.SIGKILL)
