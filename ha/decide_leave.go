@@ -175,6 +175,10 @@ func (d *decider) leaving() Leaving {
 	switch d.state {
 	case StateShadow, StateFenced, StateLeading, StateMinority, StateHeld, StateJoining:
 		return LeaveNow // writes do not depend on a lease, or this node does not control the server
+	case StateStarting:
+		if o := &d.in.View.Obs; d.server.fresh() && o.Data == DataNone && !o.Running {
+			return LeaveNow // a member that may not create a database stays in this state, and has no server
+		}
 	case StateStandby, StateMainStandby:
 		if d.server.fresh() && !d.server.mayWrite() && (d.lock.revision == 0 || d.state == StateMainStandby) {
 			return LeaveNow

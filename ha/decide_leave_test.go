@@ -149,3 +149,16 @@ func TestWaitShutsDownANodeThatIsInUse(t *testing.T) {
 		}
 	})
 }
+
+// The remedy for the alarm is a restart of the manager, which must not wait for a timeout.
+func TestMemberWithoutADatabaseLeaves(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.members(1, func(cfg *ha.Config) { cfg.NoInit = true })
+		l.eventually(time.Minute, "the alarm", func() bool { return l.raised(ha.AlarmNoDatabase) })
+		ctx, cancel := context.WithTimeout(l.Context(), 5*time.Second)
+		defer cancel()
+		if err := l.nodes["m1"].Leave(ctx); err != nil {
+			l.Errorf("Leave = %v, want nil", err)
+		}
+	})
+}
