@@ -176,6 +176,7 @@ func setDatabaseAside(c *cluster) func() {
 	h, backup := c.primary(), c.Path("base")
 	c.MustRun(c.replicate("pg_basebackup", "backup", backup, "--checkpoint=fast"))
 	c.MustRun(exec.Command("chown", "-R", c.Engine.User(), backup))
+	c.awaitCommit() // keepArchiveCommand expects an alarm about rows that the backup lacks
 	c.Stop(syscall.SIGTERM, h.Host)
 	c.run(h, "set-aside", "--yes")
 	c.changeFiles("server: {parameters: {archive_command: 'cp %p /archive/%f'}}", c.hosts, func(h *host) { c.start(h) })
