@@ -175,11 +175,11 @@ func (d *decider) leaving() Leaving {
 	switch d.state {
 	case StateShadow, StateFenced, StateLeading, StateMinority, StateHeld, StateJoining:
 		return LeaveNow // writes do not depend on a lease, or this node does not control the server
-	case StateStarting:
-		if o := &d.in.View.Obs; d.server.fresh() && o.Data == DataNone && !o.Running {
-			return LeaveNow // a member that may not create a database stays in this state, and has no server
+	case StateStarting: // lasts while the store is unreachable, or while the member may not create a database
+		if d.server.fresh() && d.lock.revision == 0 && d.foundServerIsSafe() {
+			return LeaveNow
 		}
-	case StateStandby, StateMainStandby:
+	case StateStandby, StateElecting, StateMainStandby:
 		if d.server.fresh() && !d.server.mayWrite() && (d.lock.revision == 0 || d.state == StateMainStandby) {
 			return LeaveNow
 		}
@@ -201,4 +201,18 @@ func (d *decider) leaving() Leaving {
 		return LeaveUnguarded
 	}
 	return LeaveNot
+}
+
+// foundServerIsSafe reports whether the server that a starting manager has observed is safe without
+// a manager. Once the records are loaded, a primary is first adopted or stopped.
+func (d *decider) foundServerIsSafe() bool {
+	if !d.server.mayWrite() {
+		return !d.in.View.Obs.Running || !d.ownGrantOnRecord()
+	}
+	return !d.session.recordsLoaded && (d.set.Arbitration.databaseElects() || d.startup.standbysDecide())
+}
+
+// ownGrantOnRecord reports whether a run of this node holds the grant. Its promotion may still be in progress.
+func (d *decider) ownGrantOnRecord() bool {
+	return d.c.GrantRev != 0 && d.c.Grant.Holder == d.in.Self.Name
 }

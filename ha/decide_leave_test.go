@@ -162,3 +162,66 @@ func TestMemberWithoutADatabaseLeaves(t *testing.T) {
 		}
 	})
 }
+
+// leavesAtOnce checks that a member's manager leaves well before a timeout, and that its server still runs.
+func (l *lab) leavesAtOnce(name ha.MemberID) {
+	l.Helper()
+	ctx, cancel := context.WithTimeout(l.Context(), 5*time.Second)
+	defer cancel()
+	if err := l.nodes[name].Leave(ctx); err != nil {
+		l.Fatalf("Leave of %s = %v, want nil", name, err)
+	}
+	if o, err := l.servers.Server(name).Observe(l.Context()); err != nil || !o.Running {
+		l.Errorf("server of %s = %+v, %v; want it running", name, o, err)
+	}
+}
+
+// An operator may restart a manager several times while the store is unreachable, to fix its configuration.
+func TestManagerLeavesBeforeItHasReachedTheStore(t *testing.T) {
+	quorum := func(c *ha.Config) { c.Settings.Durability = ha.Durability{K: 1, Quorum: true} }
+	inLab(t, func(l *lab) {
+		primary := l.healthy(3, quorum)
+		l.eventually(time.Minute, "quorum mode", func() bool { return l.status().Reign.Quorum })
+		for _, m := range []ha.MemberID{l.other(primary), primary} {
+			l.restartWithoutStore(m, quorum)
+			l.pass(20 * time.Second)
+			if s := l.nodes[m].Status().State; s != ha.StateStarting {
+				l.Fatalf("state of %s = %v, want starting", m, s)
+			}
+			l.leavesAtOnce(m)
+		}
+		l.write(primary, "without a manager")
+	})
+}
+
+// In lease mode, the starting manager is what stops a primary whose lease it cannot take over.
+func TestStartingManagerLeavesNoPrimaryUnderALease(t *testing.T) {
+	inLab(t, func(l *lab) {
+		primary := l.healthy(3)
+		l.restartWithoutStore(primary, func(*ha.Config) {})
+		ctx, cancel := context.WithTimeout(l.Context(), 20*time.Second)
+		defer cancel()
+		err := l.nodes[primary].Leave(ctx)
+		if l.servers.Server(primary).Writable() {
+			l.Errorf("Leave = %v, and the server is still writable; want it stopped", err)
+		}
+	})
+}
+
+// An election lasts as long as too few standbys are reachable.
+func TestManagerLeavesDuringABlockedElection(t *testing.T) {
+	quorum := func(c *ha.Config) { c.Settings.Durability = ha.Durability{K: 1, Quorum: true} }
+	inLab(t, func(l *lab) {
+		primary := l.healthy(3, quorum)
+		l.eventually(time.Minute, "quorum mode", func() bool { return l.status().Reign.Quorum })
+		lost := l.other(primary)
+		last := l.other(primary, lost)
+		l.crash(lost)
+		l.closeInOrder(primary)
+		l.pass(time.Minute)
+		if s := l.nodes[last].Status().State; s != ha.StateElecting {
+			l.Fatalf("state of %s = %v, want electing", last, s)
+		}
+		l.leavesAtOnce(last)
+	})
+}
