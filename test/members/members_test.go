@@ -255,6 +255,31 @@ func TestUpgradeUnderALease(t *testing.T) {
 	})
 }
 
+// TestRestartsWithoutTheStore replaces managers that have never reached the store. Their servers must keep running.
+func TestRestartsWithoutTheStore(t *testing.T) {
+	fixture.EachEngine(t, siteWith(quorumMode), func(s *site) {
+		primary := s.addRows()
+		s.AwaitStatus(s.admin, "quorum mode", func(status ha.ClusterStatus) bool { return status.Reign.Quorum })
+		s.store.Stop()
+		for _, h := range []*host{s.Others(primary)[0], primary} {
+			pid := s.ServerPID(h)
+			for range 2 {
+				s.Stop(syscall.SIGUSR1, h)
+				logged := len(s.ReadFile(h.Log))
+				s.Start(h)
+				s.Until("the new manager's warning", func() bool { return strings.Contains(s.ReadFile(h.Log)[logged:], "the store is unavailable") })
+			}
+			if now, err := h.ReadPID(); now != pid {
+				s.Fatalf("the server of %s is process %d, %v; want %d", h, now, err, pid)
+			}
+		}
+		s.write(4)
+		s.Must(s.store.Restart(s.Context()))
+		s.switchOver()
+		s.hasRows(4)
+	})
+}
+
 // TestRestartWithAnotherDataDirectory verifies that no server is left behind where the next manager does not look.
 func TestRestartWithAnotherDataDirectory(t *testing.T) {
 	fixture.EachEngine(t, siteWith(quorumMode), func(s *site) {
