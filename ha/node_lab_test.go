@@ -158,6 +158,7 @@ func (l *lab) oneWritable() {
 func (l *lab) eventually(limit time.Duration, what string, is func() bool) time.Duration {
 	l.Helper()
 	begin := time.Now()
+	synctest.Wait() // otherwise the first check may run between two writes of one decision
 	for !is() {
 		if time.Since(begin) > limit {
 			l.Fatalf("%s: not within %v:\n%s", what, limit, l.picture())
