@@ -105,10 +105,24 @@ func refute(said claim, period rowtest.Interval, acks []rowtest.Ack, ttl time.Du
 	return nil
 }
 
+// awaitCurrentForecast returns a status whose forecast has no obstacle left over from the previous event. Managers
+// poll the store's voters, so a voter that has returned counts as down for a few more seconds.
+func (c *cluster) awaitCurrentForecast() (v view) {
+	c.Helper()
+	const pollDelay = 10 * time.Second
+	asked := c.Now()
+	c.Until("a current forecast", func() bool {
+		v = c.status()
+		f := v.Failover
+		return f == nil || f.Successor != "" || f.Intended || c.Now() > asked+pollDelay
+	})
+	return v
+}
+
 // strikePrimary calls a function that takes the primary's host out of service, and compares the outcome with the forecast.
 func (c *cluster) strikePrimary(strike func(*host)) {
 	c.Helper()
-	v, old := c.status(), c.primary()
+	v, old := c.awaitCurrentForecast(), c.primary()
 	var f ha.FailoverForecast
 	if v.Failover != nil {
 		f = *v.Failover
