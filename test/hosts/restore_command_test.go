@@ -143,6 +143,8 @@ func (n *newcomer) restoreByCommand() {
 	undone := n.awaitEndOfBackups(1).Name
 	meanwhile := n.query("SELECT now()")
 	n.query("INSERT INTO steps VALUES (4)")
+	n.query("SELECT pg_switch_" + n.Engine.WAL() + "()")
+	n.awaitRecoveryPoint() // the undo stops the archiver, and the backup is usable only with its WAL
 	n.healthy(n.Hosts...)
 
 	n.fromManual(standby, "--undo")
