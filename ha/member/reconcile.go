@@ -127,7 +127,9 @@ func (p setupReconciler) reconcile(ctx context.Context, c *Config, server roles.
 		users = append(users, roles.Role{Name: r.Name, Password: password, Options: r.Options, MemberOf: r.MemberOf, NotMemberOf: r.NotMemberOf})
 	}
 	for _, d := range c.Setup.Databases {
-		databases = append(databases, roles.Database{Name: d.Name, Owner: d.Owner, Create: d.create(), Extensions: d.Extensions})
+		unowned := d
+		unowned.Owner = ""
+		databases = append(databases, roles.Database{Name: d.Name, Owner: d.Owner, Create: unowned.create(), Extensions: d.Extensions})
 	}
 	return errors.Join(append(errs, server.Reconcile(ctx, users, databases, p.logChange))...)
 }

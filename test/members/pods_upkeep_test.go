@@ -6,6 +6,7 @@
 package members
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -64,7 +65,10 @@ func TestReconcileAndScheduledBackups(t *testing.T) {
 	onBothEngines(t, func(s *pods) {
 		primary := s.primary(nil, 2)
 		const setup = "reconcile: true, roles: [{name: app, password: {file: SECRETS/app}, options: [%s], memberOf: [%s]}, {name: readers, options: [nologin]}], " +
-			"databases: [{name: orders, owner: readers}, {name: shop, owner: app, extensions: [hstore]}]"
+			"databases: [{name: orders, owner: readers}, {name: shop, owner: app, extensions: [hstore]}, {name: closed, owner: app}]"
+		const allowConnections = "UPDATE pg_database SET datallowconn = %v WHERE datname = 'closed' RETURNING datname"
+		s.query(primary, "CREATE DATABASE closed")
+		s.awaitQuery(primary, fmt.Sprintf(allowConnections, false), "closed") // on openGauss, this interrupts the change of its owner
 		s.files["setup"], s.files["app"] = fmt.Sprintf(setup, "login, createdb", "absent, readers"), "Second_of_app2"
 		s.files["more"] = "backup: {run: [/bin/sh, -c, 'echo no repository; exit 1']}\nbackupSchedule: '0 0 29 2 *'\n"
 		s.deliverAll()
@@ -79,12 +83,17 @@ func TestReconcileAndScheduledBackups(t *testing.T) {
 		s.awaitQuery(primary, "SELECT datdba FROM pg_database WHERE datname = 'orders'", readers)
 		s.awaitQuery(primary, "SELECT count(*) FROM pg_auth_members WHERE roleid = "+readers, "1")
 
+		s.awaitQuery(primary, fmt.Sprintf(allowConnections, true), "closed")
 		s.files["setup"] = fmt.Sprintf(setup, "login", "readers")
 		s.files["more"] = "backup: {run: [/bin/echo, copied]}\nbackupSchedule: '0 0 29 2 *'\n"
 		s.deliverAll()
 		s.awaitAlarm("setup-failed", false)
 		s.awaitAlarm("backup-failed", false)
 		s.awaitQuery(primary, "SELECT rolcreatedb FROM pg_authid WHERE rolname = 'app'", "f")
+		conn, err = s.login(primary, "closed", "Second_of_app2")
+		s.Must(err)
+		_, err = conn.Exec(s.Context(), "CREATE TABLE public.of_the_owner (n int)")
+		s.Must(errors.Join(err, conn.Close(s.Context())))
 		s.AwaitStatus(s.admin, "the recorded backup", func(status ha.ClusterStatus) bool { return status.Backups.Last != 0 })
 
 		// The next primary finds nothing to do, until only a password file changes.

@@ -25,7 +25,7 @@ type Role struct {
 type Database struct {
 	Name       string
 	Owner      string // empty leaves the owner alone
-	Create     string // the statement that creates it
+	Create     string // the statement that creates it, without an owner
 	Extensions []string
 }
 
@@ -141,17 +141,6 @@ func (c *catalog) changes(roles []Role) (list []statement) {
 	return list
 }
 
-// databaseChange returns the statement that creates a database or changes its owner, or "".
-func (c *catalog) databaseChange(d Database) string {
-	switch owner, exists := c.owners[d.Name]; {
-	case !exists:
-		return d.Create
-	case d.Owner != "" && d.Owner != owner:
-		return "ALTER DATABASE " + quoted(d.Name) + " OWNER TO " + quoted(d.Owner)
-	}
-	return ""
-}
-
 // Reconcile creates and corrects the given roles and databases. It drops no object, revokes only the
 // memberships in NotMemberOf, and writes nothing if all match. One failure does not keep it from the
 // other objects. It passes each change that succeeded to report, without the password.
@@ -167,7 +156,7 @@ func (s Server) Reconcile(ctx context.Context, roles []Role, databases []Databas
 		}
 		return err == nil
 	}
-	newOwner := map[string]bool{}
+	newOwner := map[string]bool{} // on openGauss, where the change needs a session in the database
 	err := s.with(ctx, "", func(in *session) error {
 		c, err := in.catalog(ctx)
 		if err != nil {
@@ -177,8 +166,16 @@ func (s Server) Reconcile(ctx context.Context, roles []Role, databases []Databas
 			apply(in, st)
 		}
 		for _, d := range databases {
-			if text := c.databaseChange(d); text != "" {
-				newOwner[d.Name] = apply(in, statement{text: text}) && d.Owner != ""
+			switch owner, exists := c.owners[d.Name]; {
+			case !exists && d.Owner != "" && !s.Gauss:
+				apply(in, statement{text: d.Create + " OWNER " + quoted(d.Owner)})
+			case !exists:
+				newOwner[d.Name] = apply(in, statement{text: d.Create}) && d.Owner != ""
+			case d.Owner == "", d.Owner == owner:
+			case s.Gauss:
+				newOwner[d.Name] = true
+			default:
+				apply(in, d.setOwner())
 			}
 		}
 		return nil
@@ -187,13 +184,18 @@ func (s Server) Reconcile(ctx context.Context, roles []Role, databases []Databas
 		return err
 	}
 	for _, d := range databases {
-		grant := s.Gauss && newOwner[d.Name] // as in PostgreSQL, the owner may create tables
-		if !grant && len(d.Extensions) == 0 {
+		if !newOwner[d.Name] && len(d.Extensions) == 0 {
 			continue
 		}
 		err := s.with(ctx, d.Name, func(in *session) error {
-			if grant {
-				apply(in, statement{text: "GRANT ALL ON SCHEMA public TO " + quoted(d.Owner)})
+			if newOwner[d.Name] {
+				steps, err := in.ownerChange(ctx, d)
+				errs = append(errs, err)
+				for _, st := range steps {
+					if !apply(in, st) {
+						break
+					}
+				}
 			}
 			missing, err := in.missingExtensions(ctx, d.Extensions)
 			for _, st := range missing {
@@ -206,6 +208,23 @@ func (s Server) Reconcile(ctx context.Context, roles []Role, databases []Databas
 		}
 	}
 	return errors.Join(errs...)
+}
+
+func (d *Database) setOwner() statement {
+	return statement{text: "ALTER DATABASE " + quoted(d.Name) + " OWNER TO " + quoted(d.Owner)}
+}
+
+// ownerChange returns the statements that give the session's database on openGauss to its owner. As in PostgreSQL, the
+// owner may then create tables. The owner is set last, because the next attempt recognizes unfinished work only by it.
+func (s *session) ownerChange(ctx context.Context, d Database) (list []statement, err error) {
+	public, err := s.rows(ctx, "SELECT 1 FROM pg_catalog.pg_namespace WHERE nspname = 'public'")
+	if err != nil {
+		return nil, err
+	}
+	if len(public) > 0 {
+		list = append(list, statement{text: "GRANT ALL ON SCHEMA public TO " + quoted(d.Owner)})
+	}
+	return append(list, d.setOwner()), nil
 }
 
 func (s *session) missingExtensions(ctx context.Context, wanted []string) (list []statement, err error) {
