@@ -120,6 +120,9 @@ func (u *unused) mode() {
 // member or elsewhere in the cluster. If the cluster's stored values override the settings, tags or
 // standbyOf keys, the node logs that separately.
 func (m *Member) warnAboutSetup(ctx context.Context, hasData bool) {
+	if m.Config().setsUpPool() { // its database always exists, and the first primary applies the setup
+		return
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for range m.node.Watch(ctx) {
