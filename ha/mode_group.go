@@ -277,6 +277,13 @@ type GroupMemory struct {
 	AppliedAt Instant `json:"appliedAt,omitempty"`
 	Goal      uint64  `json:"goal,omitempty"`
 
+	// These fields track a server that is elected but not writable: since when it has made no progress, its
+	// position then, whether it is being stopped, and how often that has happened since it last led.
+	StalledAt Instant `json:"stalledAt,omitempty"`
+	Replayed  LSN     `json:"replayed,omitempty"`
+	Yielding  bool    `json:"yielding,omitempty"`
+	Stalls    int     `json:"stalls,omitempty"`
+
 	// These fields track a membership change: its ID, when it was first seen, the time of the next
 	// attempt, and the log entry that a majority must have. They also show whether this manager
 	// process has recorded that it is sending the request to the group, whether the change may have

@@ -109,6 +109,7 @@ func (d groupArbiter) enter(s State, why Trigger) {
 	if s == StateRebuilding && d.state == StateStandby && d.hasCompleteData() {
 		d.groupMemory.Starved, d.groupMemory.Mark = d.receivesNoWAL(), ""
 	}
+	d.groupMemory.forgetStall()
 	d.databaseArbiter.enter(s, why)
 }
 
@@ -223,7 +224,11 @@ func (d groupArbiter) dutyNode() {
 	if d.in.View.Closing || o.Data != DataPresent || d.session.revision == 0 || !d.server.fresh() {
 		return
 	}
+	d.noteStall()
 	switch {
+	case d.groupMemory.Yielding:
+		d.stopper.stopStandby()
+		return
 	case !o.Running:
 		d.dropGrant()
 		d.startNode()
