@@ -47,7 +47,7 @@ func (d groupArbiter) noteStall() {
 	}
 	m.Yielding = true
 	m.Stalls++
-	d.setProblem(cause.NoLeader,
+	d.setProblem(cause.StalledLeader,
 		fmt.Sprintf("its server leads the group, but has accepted no writes for %v; restarting it so that another member can be elected", limit))
 	d.stopper.reset()
 	d.stopper.skipCheckpoint()

@@ -163,6 +163,7 @@ const (
 const (
 	AwaitsCopy          = "group/awaits-copy"
 	NoLeader            = "group/no-leader"
+	StalledLeader       = "group/stalled-leader"
 	NotInGroup          = "group/not-a-node"
 	NotStopped          = "group/not-stopped"
 	LeaderRemains       = "group/leader-remains"

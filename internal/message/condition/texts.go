@@ -170,6 +170,7 @@ var causes = map[string]string{ // read-only
 	cause.HeldUnreadable:      "a file that describes its WAL cannot be read",
 	cause.AwaitsCopy:          "its server waits for a copy of the data",
 	cause.NoLeader:            "the DCF group has no leader",
+	cause.StalledLeader:       "its server leads the DCF group, but accepts no writes",
 	cause.NotInGroup:          "its server is not a node of the DCF group",
 	cause.NotStopped:          "some servers are not known to be stopped",
 	cause.LeaderRemains:       "the DCF group has a leader although the other servers were declared stopped",

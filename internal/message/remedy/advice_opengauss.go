@@ -25,6 +25,12 @@ var dcfProblems = []advice{ // read-only
 		do:       "This is normal during an election. If it persists, too few members can reach each other: check the servers and the network",
 	},
 	{
+		causes:   []string{cause.StalledLeader},
+		messages: []string{"its server leads the group, but has accepted no writes for …; restarting it so that another member can be elected"},
+		waits:    true,
+		do:       "Wait for the election. If it happens again, read that server's log, and raise `promoteLimit` if its promotion is only slow",
+	},
+	{
 		causes:   []string{cause.NotInGroup},
 		messages: []string{"its server is kept stopped because its node is not in the group"},
 		do:       "Add the node with `gausskit group`",
