@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/engine/roles"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // query runs a query on a member's server as its superuser.
@@ -47,6 +48,15 @@ func (s *pods) awaitQuery(h *host, query, want string) {
 	})
 }
 
+// allowConnections opens or closes a database. The stand-in's catalogs are read-only, so its databases stay open.
+func (s *pods) allowConnections(h *host, database string, allow bool) {
+	s.Helper()
+	if s.gauss != "" && !fixture.HasOpenGauss() {
+		return
+	}
+	s.awaitQuery(h, fmt.Sprintf("UPDATE pg_database SET datallowconn = %v WHERE datname = '%s' RETURNING datname", allow, database), database)
+}
+
 // checkNoLeak fails the test if a log has one of the texts.
 func (s *pods) checkNoLeak(secrets ...string) {
 	s.Helper()
@@ -66,9 +76,8 @@ func TestReconcileAndScheduledBackups(t *testing.T) {
 		primary := s.primary(nil, 2)
 		const setup = "reconcile: true, roles: [{name: app, password: {file: SECRETS/app}, options: [%s], memberOf: [%s]}, {name: readers, options: [nologin]}], " +
 			"databases: [{name: orders, owner: readers}, {name: shop, owner: app, extensions: [hstore]}, {name: closed, owner: app}]"
-		const allowConnections = "UPDATE pg_database SET datallowconn = %v WHERE datname = 'closed' RETURNING datname"
 		s.query(primary, "CREATE DATABASE closed")
-		s.awaitQuery(primary, fmt.Sprintf(allowConnections, false), "closed") // on openGauss, this interrupts the change of its owner
+		s.allowConnections(primary, "closed", false) // on openGauss, this interrupts the change of its owner
 		s.files["setup"], s.files["app"] = fmt.Sprintf(setup, "login, createdb", "absent, readers"), "Second_of_app2"
 		s.files["more"] = "backup: {run: [/bin/sh, -c, 'echo no repository; exit 1']}\nbackupSchedule: '0 0 29 2 *'\n"
 		s.deliverAll()
@@ -83,7 +92,7 @@ func TestReconcileAndScheduledBackups(t *testing.T) {
 		s.awaitQuery(primary, "SELECT datdba FROM pg_database WHERE datname = 'orders'", readers)
 		s.awaitQuery(primary, "SELECT count(*) FROM pg_auth_members WHERE roleid = "+readers, "1")
 
-		s.awaitQuery(primary, fmt.Sprintf(allowConnections, true), "closed")
+		s.allowConnections(primary, "closed", true)
 		s.files["setup"] = fmt.Sprintf(setup, "login", "readers")
 		s.files["more"] = "backup: {run: [/bin/echo, copied]}\nbackupSchedule: '0 0 29 2 *'\n"
 		s.deliverAll()

@@ -76,6 +76,8 @@ func lookup(name string, isCall bool) (view, bool) {
 		return view{fieldsOf("name value"), 0, func(*env, []any) ([][]any, error) { return nil, nil }}, true
 	case "pg_database":
 		return databaseCatalog(), true
+	case "pg_namespace":
+		return view{fieldsOf("nspname"), 0, one(func(*Server) []any { return []any{"public"} })}, true
 	case "pg_class":
 		return classCatalog(), true
 	case "pg_tables":
