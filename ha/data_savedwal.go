@@ -39,8 +39,8 @@ type RejoinEvidence interface {
 	// before it rewinds or replaces existing data, and returns its error.
 	CheckUpstream(ctx context.Context) error
 
-	// HiddenFork returns where two primaries began the given timeline at the same position, or 0. Timeline
-	// histories do not show such a fork; see [Fork].
+	// HiddenFork returns where two primaries began the given timeline, or an ancestor of it, at the same position, or 0.
+	// Timeline histories do not show such a fork; see [Fork].
 	HiddenFork(ctx context.Context, timeline uint32) (LSN, error)
 
 	// FirstTerm returns the cluster's first term, or the zero value if the history no longer has it.

@@ -90,10 +90,10 @@ func (r *reviewer) HiddenFork(ctx context.Context, timeline uint32) (LSN, error)
 	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
 	defer cancel()
 	c, err := r.keys.loadState(ctx, r.store)
-	if err != nil || !c.Recovery.Fork.SameStart || c.Recovery.Fork.Timeline != timeline {
+	if err != nil {
 		return 0, err
 	}
-	return c.Recovery.Fork.Start, nil
+	return c.hiddenFork(timeline), nil
 }
 
 // FirstTerm implements RejoinEvidence.

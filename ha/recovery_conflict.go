@@ -70,6 +70,22 @@ func (c *Cluster) choseSide(timeline uint32) bool {
 	return forced && timeline != 0 && timeline < c.timelineOf(rec.Settled)
 }
 
+// hiddenFork returns where the WAL of a timeline may differ from the primary's although their histories agree, or 0.
+// Either side can have begun more timelines after the one that both used, so the fork can precede the latest term.
+func (c *Cluster) hiddenFork(timeline uint32) LSN {
+	f := &c.Recovery.Fork
+	if !f.SameStart {
+		return 0
+	}
+	if at := lineage.Parted(lineage.Parse(f.Lineage), lineage.Parse(f.Rival), timeline); at != 0 && c.choseSide(timeline) {
+		return at
+	}
+	if f.Timeline == timeline {
+		return f.Start
+	}
+	return 0
+}
+
 // correct returns the history with the terms that either side began after a fork. Each of those
 // terms was judged without the other side's writes, so its loss is unknown.
 func (f *Fork) correct(terms []TermEntry) []TermEntry {

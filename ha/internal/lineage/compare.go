@@ -94,6 +94,26 @@ func Compare(c, saved *Copy) Conflict {
 	return out
 }
 
+// Parted returns the first position at which two lineages may have different WAL, if one of them has begun a span on the
+// given timeline since then. Otherwise it returns 0.
+func Parted(own, rival List, timeline uint32) wal.LSN {
+	mine, theirs := own.Since(rival)
+	if mine == nil {
+		return 0
+	}
+	later := slices.Concat(mine[1:], theirs[1:])
+	if !slices.ContainsFunc(later, func(s Span) bool { return s.Timeline == timeline }) {
+		return 0
+	}
+	first := wal.LSN(0)
+	for _, s := range later {
+		if s.Start != 0 && (first == 0 || s.Start < first) {
+			first = s.Start
+		}
+	}
+	return first
+}
+
 // Holds reports whether records with the lineage l belong to the own side of a fork, and not to its
 // rival. The second result is false if the lineages do not tell.
 func Holds(own, rival, l List) (holds, known bool) {
