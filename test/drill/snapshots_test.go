@@ -149,6 +149,7 @@ func TestHostsRestoredFromSnapshots(t *testing.T) {
 			current := c.candidate()
 			if v.failOver {
 				c.request("switchover", current.Name)
+				c.removeOldWAL(current) // only the store's records can then show where the sides have parted
 			}
 			c.awaitRows(agedRows)
 			d := c.diverge(current, before)
@@ -174,6 +175,17 @@ func TestHostsRestoredFromSnapshots(t *testing.T) {
 			c.verify()
 			c.Expect(current.Host, 0, "lacks WAL of", "history")
 		})
+	}
+}
+
+// removeOldWAL switches segments until the primary has removed those that it has now.
+func (c *cluster) removeOldWAL(primary *host) {
+	const switches = 16 // twice the segments of wal_keep_size
+	for range switches {
+		c.awaitRows(1)
+		for _, statement := range c.engine.recycle {
+			c.Must(execute(c.Context(), primary, statement))
+		}
 	}
 }
 
