@@ -33,22 +33,31 @@ func (cu *custodian) reportDoubts(o *ha.Observation) {
 }
 
 // preserve saves the WAL of a stopped server, and adds it to an inquiry. The server cannot tell a member that is too
-// far behind from one side of a fork in the same term, so the WAL before the assumed fork is checked too.
-func (cu *custodian) preserve(ctx context.Context, q *gate.Inquiry, t savedwal.Tail) error {
+// far behind from one side of a fork in the same term, so the WAL before the fork is checked too, and its newest
+// segments are kept, even if an operator has requested the copy.
+func (cu *custodian) preserve(ctx context.Context, q *gate.Inquiry, t savedwal.Tail, source forkSource) error {
 	q.Compared(gate.Comparison{Records: custody.Absent})
 	held, _ := cu.gate.HeldWAL() // the inquiry reports an unreadable note
 	t, err := t.WithHeldFork(ctx, held)
 	if err != nil {
 		return err
 	}
-	if err := cu.saved.Preserve(ctx, t, q); err != nil || !q.NeedsTraces() {
+	if err := cu.saved.Preserve(ctx, t, q); err != nil {
 		return err
 	}
-	if t.Dir == nil || len(t.Log.Segments) == 0 {
-		return q.Traced(ctx, gate.Traces{})
+	hasWAL := t.Dir != nil && len(t.Log.Segments) > 0
+	if q.NeedsTraces() {
+		var traces gate.Traces
+		if hasWAL {
+			traces = gate.Traces{Timeline: t.Known.Timeline, LastCommit: t.LastCommit}
+		}
+		if err := q.Traced(ctx, traces); err != nil {
+			return err
+		}
 	}
-	if err := q.Traced(ctx, gate.Traces{Timeline: t.Known.Timeline, LastCommit: t.LastCommit}); err != nil || t.Reported == 0 || t.Reported > t.Known.Fork {
-		return err
+	behind := t.Reported != 0 && t.Reported <= t.Known.Fork
+	if !hasWAL || (!behind && source != forkAssumed) {
+		return nil
 	}
 	t.Known.Fork, t.Known.ForkTimeline = 0, 0
 	return cu.saved.KeepUncompared(ctx, t)

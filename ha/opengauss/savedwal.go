@@ -73,14 +73,14 @@ func (co *copier) addEvidence(ctx context.Context, spec ha.RejoinSpec, q *gate.I
 	if err := co.launcher.halt(ctx); err != nil {
 		return 0, err
 	}
-	fork, recorded, err := co.custodian.forkPoint(ctx, spec, &o)
+	fork, source, err := co.custodian.forkPoint(ctx, spec, &o)
 	if err != nil {
 		return 0, err
 	}
-	if recorded {
+	if source == forkRecorded {
 		diverged = fork
 	}
-	return diverged, co.custodian.preserve(ctx, q, tailAfter(co.dir.WALPath(), &o, fork))
+	return diverged, co.custodian.preserve(ctx, q, tailAfter(co.dir.WALPath(), &o, fork), source)
 }
 
 // tailAfter returns the WAL of an observed server beyond a fork, which is 0 if it is unknown.
@@ -100,23 +100,31 @@ func tailAfter(path string, o *ha.Observation, fork ha.LSN) savedwal.Tail {
 	return t
 }
 
+// forkSource says how a fork point was found.
+type forkSource uint8
+
+const (
+	forkCompared forkSource = iota // a lower bound from a comparison of the WAL, or 0
+	forkAssumed                    // the end of an upstream in the same term, with no WAL in common
+	forkRecorded                   // the end of the member's term in the cluster's records
+)
+
 // forkPoint returns the position up to which the upstream has this member's WAL, or 0 if that is
 // unknown. openGauss keeps no history of its terms, so only the manager knows where a term ended.
 // It does not know that for another cluster, or for a DCF group, which runs its own elections.
 //
 // An equal term does not prove an equal history: a DCF group keeps the term of its WAL in minority mode, and a
-// primary can be restored from a snapshot. The records are therefore compared. The result is then only a lower
-// bound, and recorded is false.
-func (cu *custodian) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observation) (fork ha.LSN, recorded bool, err error) {
+// primary can be restored from a snapshot. The records are therefore compared.
+func (cu *custodian) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observation) (fork ha.LSN, source forkSource, err error) {
 	if spec.GivenUp != "" {
-		return 0, false, nil
+		return 0, forkCompared, nil
 	}
 	upstreamEnd, sameTerm := cu.positionInTerm(ctx, spec.Upstream, o.Timeline)
 	compared := false
 	if sameTerm || (cu.cfg.DCF && cu.cfg.Password != "") {
 		shared, err := cu.peers.sharedEnd(ctx, spec.Upstream, cu.dir.WALPath())
 		if shared != 0 || ctx.Err() != nil {
-			return shared, false, ctx.Err()
+			return shared, forkCompared, ctx.Err()
 		}
 		compared = err == nil
 		cu.log.Info("found no commit that the upstream's WAL has too", zap.String("upstream", string(spec.Upstream.Member)), zap.Error(err))
@@ -124,14 +132,14 @@ func (cu *custodian) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Ob
 	switch {
 	case cu.cfg.DCF:
 		fork, err = gate.GroupComparison{Complete: compared && sameTerm, Term: o.Timeline}.Fork(ctx, spec.Reviewer)
-		return fork, false, err
+		return fork, forkCompared, err
 	case sameTerm:
-		return upstreamEnd, false, nil // the newest segments are kept as uncompared
+		return upstreamEnd, forkAssumed, nil
 	case spec.Reviewer == nil, o.Timeline == 0, isAbroad(spec.Upstream):
-		return 0, false, nil
+		return 0, forkCompared, nil
 	}
 	fork, err = spec.Reviewer.ForkPoint(ctx, o.Timeline)
-	return fork, true, err
+	return fork, forkRecorded, err
 }
 
 // positionInTerm returns the end of an upstream's WAL, and whether the upstream is known to be in the given term.

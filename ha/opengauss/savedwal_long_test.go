@@ -11,6 +11,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 	"time"
 
@@ -136,4 +137,41 @@ func TestCopyChecksItsSource(t *testing.T) {
 		standby.streams(t)
 		noError(t, standby.engine.Stop(ctx, ha.StopKill))
 	}
+}
+
+// TestRequestedCopyKeepsUncomparedWAL copies a crashed standby from a primary that has removed all WAL that they share.
+func TestRequestedCopyKeepsUncomparedWAL(t *testing.T) {
+	ctx, c := t.Context(), realMembers(t, 2, nil)
+	primary, standby := c[0], c[1]
+	noError(t, primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}))
+	noError(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
+	standby.streams(t)
+	noError(t, primary.Write(ctx, "shared"))
+	standby.awaitRow(t, "shared")
+	noError(t, standby.engine.Stop(ctx, ha.StopKill))
+	primary.removeWAL(t)
+	noError(t, primary.Write(ctx, "later"))
+
+	noError(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Term: 1, Copy: true, Reviewer: &reviewer{}}))
+	standby.awaitRow(t, "later")
+	kept, err := filepath.Glob(standby.cfg.DataDir + ".run/saved-wal/uncompared/*/0*")
+	if err != nil || len(kept) == 0 {
+		t.Errorf("uncompared segments = %v, %v; want the standby's newest", kept, err)
+	}
+}
+
+// removeWAL restarts a primary of term 1 without the segments that it has now.
+func (m *member) removeWAL(t *testing.T) {
+	t.Helper()
+	ctx := t.Context()
+	segments, err := filepath.Glob(m.path("pg_xlog/0*"))
+	testkit.Must(t, err)
+	for i := range segments {
+		noError(t, m.Write(ctx, strconv.Itoa(i)), m.execute(ctx, "SELECT pg_switch_xlog()"))
+	}
+	noError(t, m.engine.Stop(ctx, ha.StopFast)) // its checkpoint follows the switches
+	for _, segment := range segments {
+		noError(t, os.RemoveAll(segment))
+	}
+	noError(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}))
 }

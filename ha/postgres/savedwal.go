@@ -82,7 +82,7 @@ func (cu *custodian) permitCopy(ctx context.Context, spec ha.RejoinSpec,
 		if err := cu.addComparison(ctx, q); err != nil {
 			return none, err
 		}
-		if err := cu.addTraces(ctx, q, custody.Copy); err != nil {
+		if err := cu.addTraces(ctx, q); err != nil {
 			return none, err
 		}
 		if !cu.control.Unserved(ctx) {
@@ -110,7 +110,7 @@ func (cu *custodian) permitCopy(ctx context.Context, spec ha.RejoinSpec,
 // permit completes an inquiry after a comparison, and requests a permit. The server must be stopped or detached.
 // Saving the WAL only reads files, so it works even if the data is damaged.
 func (cu *custodian) permit(ctx context.Context, q *inquiry, act custody.Act) (none custody.Permit, err error) {
-	if err := cu.addTraces(ctx, q, act); err != nil {
+	if err := cu.addTraces(ctx, q); err != nil {
 		return none, err
 	}
 	cu.phases.begin("saving WAL")
@@ -125,6 +125,11 @@ func (cu *custodian) permit(ctx context.Context, q *inquiry, act custody.Act) (n
 	}
 	if err := cu.savedWAL().Preserve(ctx, tail, q.Inquiry); err != nil {
 		return none, err
+	}
+	if act == custody.Copy { // a rewind needs the space for the WAL after its fork
+		if err := cu.keepUncompared(ctx, q, tail); err != nil {
+			return none, err
+		}
 	}
 	cu.phases.begin("source check")
 	return q.Permit(ctx, act)

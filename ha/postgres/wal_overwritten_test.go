@@ -236,6 +236,15 @@ func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
 		first.Wall = time.Now().Add(-time.Hour).UnixNano()
 		testkit.Must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Reviewer: refusing{}, Evidence: foundedIn{first: first}}))
 	})
+	t.Run("keeps its newest segments if the copy is requested", func(t *testing.T) {
+		ctx, primary, standby := newPair(t)
+		testkit.Must(t, standby.engine.Detach(ctx))
+		segment := primary.removeWAL(ctx, t, standby)
+		testkit.Must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true}))
+		if kept := glob(t, standby.cfg.DataDir+".run/saved-wal/uncompared/*", segment); len(kept) != 1 {
+			t.Errorf("saved copies of the last segment: %v, want one", kept)
+		}
+	})
 	t.Run("is copied if it is only outdated", func(t *testing.T) {
 		ctx, primary, standby := newPair(t)
 		testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strconv"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -16,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/gate"
+	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
@@ -74,10 +76,8 @@ func connectAsSender(ctx context.Context, cfg *pgx.ConnConfig) (*pgx.Conn, error
 	return pgx.ConnectConfig(ctx, cfg)
 }
 
-// addTraces adds the remaining signs of a fork to an inquiry that could compare no records. Unless the gate then
-// holds the member, it saves the newest of the segments that the upstream has removed before a copy. A rewind
-// needs that space for the WAL after its fork.
-func (cu *custodian) addTraces(ctx context.Context, q *inquiry, act custody.Act) error {
+// addTraces adds the remaining signs of a fork to an inquiry that could compare no records.
+func (cu *custodian) addTraces(ctx context.Context, q *inquiry) error {
 	if !q.NeedsTraces() {
 		return nil
 	}
@@ -108,8 +108,17 @@ func (cu *custodian) addTraces(ctx context.Context, q *inquiry, act custody.Act)
 			return err
 		}
 	}
-	if err := q.Traced(ctx, t); err != nil || act != custody.Copy {
-		return err
+	return q.Traced(ctx, t)
+}
+
+// keepUncompared saves the newest segments before a copy, requested or not, if the upstream has removed the WAL that
+// would show an earlier fork than the tail's. Without a known fork, those segments were saved as the tail.
+func (cu *custodian) keepUncompared(ctx context.Context, q *inquiry, tail savedwal.Tail) error {
+	if q.records != custody.Removed || tail.Dir == nil || tail.Known.Fork == 0 {
+		return nil
 	}
-	return cu.savedWAL().KeepUncompared(ctx, tail)
+	if strconv.FormatUint(tail.Dir.SystemID, 10) != q.upstream.SystemID {
+		return nil
+	}
+	return cu.savedWAL().KeepUncompared(ctx, tailIn(tail.Dir, tail.Dir.Timeline()))
 }
