@@ -77,9 +77,12 @@ func sideText(side []*Member) string {
 
 // twoHistoriesText asks the operator to choose a side of a fork.
 func twoHistoriesText(one, other []*Member) string {
+	choice := fmt.Sprintf("%s, or of %s", sideText(one), sideText(other))
+	if len(one)+len(other) == 0 {
+		choice = "one side; no member has reported its position yet"
+	}
 	return fmt.Sprintf("the members hold two different histories, because hosts or the store were restored from a snapshot; "+
-		"both may have acknowledged writes. No primary is chosen until an operator keeps the data of %s, or of %s. The other side saves its WAL and is then overwritten",
-		sideText(one), sideText(other))
+		"both may have acknowledged writes. No primary is chosen until an operator keeps the data of %s. The other side saves its WAL and is then overwritten", choice)
 }
 
 // choiceFailedText asks the operator to choose again, because the chosen member's promotion was not recorded.

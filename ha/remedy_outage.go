@@ -220,7 +220,9 @@ func (v *adviser) noPrimary() {
 	}
 	v.reviveAll()
 	for i := range v.s.Members {
-		if m := &v.s.Members[i]; !m.unseen() && m.needsRepair() {
+		m := &v.s.Members[i]
+		awaitsChoice := v.c.contested() && !v.c.Reign.Chosen && m.Status.Running // a restore from a snapshot looks like a disk that loses WAL
+		if !m.unseen() && m.needsRepair() && !awaitsChoice {
 			v.inspect(m.Name)
 		}
 	}

@@ -148,3 +148,24 @@ func TestStandbyThatCannotStartIsOfferedACopy(t *testing.T) {
 		}
 	}
 }
+
+// TestTwoHistoriesNeedNoRepair has members that have lost WAL, because their hosts were restored from snapshots.
+func TestTwoHistoriesNeedNoRepair(t *testing.T) {
+	c := healthy()
+	c.Grant, c.GrantRev = ha.Grant{}, 0
+	c.Recovery, c.RecoveryRev = ha.Recovery{Term: c.Reign.Term, Fork: ha.Fork{Primary: "db-3", Acknowledged: true}}, 1
+	for i := range c.Members {
+		c.Members[i].StatusRev = 2
+		c.Members[i].Status = ha.MemberStatus{State: ha.StateElecting, Role: ha.RoleStandby, Data: ha.DataPresent, Running: true, Timeline: 1, Unfit: "it has lost WAL"}
+	}
+	c.Members[2].Status.Running = false
+	var inspected []ha.MemberID
+	for _, r := range ha.StatusOf("shop", c).Advice {
+		if strings.Contains(r.Text, "check its disk") {
+			inspected = append(inspected, r.Steps[0].Host)
+		}
+	}
+	if !slices.Equal(inspected, []ha.MemberID{"db-3"}) {
+		t.Errorf("the advice is to inspect %v, want only the member whose server is down", inspected)
+	}
+}
