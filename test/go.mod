@@ -10,8 +10,8 @@ replace (
 require (
 	example.com/controlplane v0.0.0-00010101000000-000000000000
 	github.com/anishathalye/porcupine v1.3.1
-	github.com/chromedp/cdproto v0.162.8
-	github.com/chromedp/chromedp v0.25.0
+	github.com/chromedp/cdproto v0.162.11
+	github.com/chromedp/chromedp v0.25.3
 	github.com/gausskit/gausskit v0.0.0-00010101000000-000000000000
 	github.com/jackc/pgx/v5 v5.14.1
 	go.etcd.io/etcd/api/v3 v3.7.5
